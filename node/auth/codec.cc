@@ -59,8 +59,24 @@ void fields(auto& io, Is<PrefixFloor> auto& m) {
   io(m.prefix, m.revision);
   io.require(!m.prefix.empty() && m.revision > 0);
 }
+// The fence of every key is stored as a fence for each first byte, which 0.5.0 reads and enforces.
+std::vector<Fence> stored_form(const Fence& whole) {
+  std::vector<Fence> parts(256, whole);
+  for (std::size_t i = 0; i < parts.size(); ++i) parts[i].prefix.assign(1, static_cast<char>(i));
+  return parts;
+}
 void fields(auto& io, Is<Fences> auto& m) {
-  io(m.fences, m.floors);
+  if constexpr (std::is_const_v<std::remove_reference_t<decltype(m)>>) {
+    const bool whole = !m.fences.empty() && m.fences[0].prefix.empty();
+    const std::vector<Fence> stored = whole ? stored_form(m.fences[0]) : m.fences;
+    io(stored, m.floors);
+  } else {
+    io(m.fences, m.floors);
+    if (!m.fences.empty()) {
+      const Fence whole{"", Fence::State::restoring, m.fences[0].token};
+      if (is_import(whole) && m.fences == stored_form(whole)) m.fences = {whole};
+    }
+  }
   const auto disordered = [](const Fence& a, const Fence& b) {
     return b.prefix < a.prefix || b.prefix.starts_with(a.prefix);
   };

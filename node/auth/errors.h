@@ -56,6 +56,14 @@ inline constexpr Error prefix_read_only{
 inline constexpr Error prefix_incomplete{Code::failed_precondition,
                                          "etcdserver: a key prefix is incomplete until its restore "
                                          "or move ends: see `aspenctl prefix list`"};
+inline constexpr Error import_read_only{
+    Code::failed_precondition,
+    "etcdserver: the keys are read-only until the cutover of a migration into this cluster: finish "
+    "`aspenctl import etcd` or `mirror`, or give up with `aspenctl import abort`"};
+inline constexpr Error bootstrap_read_only{
+    Code::failed_precondition,
+    "etcdserver: the cluster is read-only until the cutover of its migration from etcd: set "
+    "spec.bootstrap.etcd.switch, or give up by removing spec.bootstrap.etcd"};
 inline constexpr Error prefix_moved{Code::failed_precondition,
                                     "etcdserver: the key prefix has moved to another cluster"};
 // etcd's text, which makes clients list again.

@@ -32,10 +32,6 @@ bool begins_before_end(const std::string& prefix, KeyRange range) {
   return range.end == unbounded || prefix < range.end;
 }
 
-Error refusal_by(const Fence& fence) {
-  return fence.state == Fence::State::moved ? errors::prefix_moved : errors::prefix_read_only;
-}
-
 Result<void> check_transition(const Fence& present, const Fence& wanted) {
   using enum Fence::State;
   const bool holds = present.token == wanted.token;
@@ -64,6 +60,13 @@ const char* name_of(Fence::State state) noexcept {
   constexpr std::array names{"none", "restoring", "read-only", "moved"};
   const auto number = static_cast<std::size_t>(state);
   return number < names.size() ? names[number] : "unknown";
+}
+
+Error refusal_by(const Fence& fence) {
+  if (fence.state == Fence::State::moved) return errors::prefix_moved;
+  if (!is_import(fence)) return errors::prefix_read_only;
+  return fence.token == operator_import_token ? errors::bootstrap_read_only
+                                              : errors::import_read_only;
 }
 
 const Fence* Fences::overlapping(KeyRange range) const {
@@ -131,7 +134,7 @@ Result<void> Fences::permit_holder(const Fence& held, const Footprint& footprint
 }
 
 Result<void> Fences::set(const Fence& wanted, std::int64_t revision) {
-  ASPEN_ASSERT(!wanted.prefix.empty());
+  ASPEN_ASSERT(!wanted.prefix.empty() || is_import(wanted) || wanted.state == Fence::State::none);
   const std::string end = prefix_end(wanted.prefix);
   const Fence* found = overlapping({wanted.prefix, end});
   if (found != nullptr && found->prefix != wanted.prefix)
@@ -151,6 +154,7 @@ Result<void> Fences::set(const Fence& wanted, std::int64_t revision) {
   if (completes) next.frozen_at = present.frozen_at != 0 ? present.frozen_at : revision;
   if (!lifts)
     fences.insert(std::ranges::lower_bound(fences, next.prefix, {}, &Fence::prefix), next);
+  if (wanted.prefix.empty()) return {};
   if ((wanted.state == Fence::State::restoring && !completes) || (lifts && other_history)) {
     std::erase_if(floors,
                   [&wanted](const PrefixFloor& each) { return each.prefix == wanted.prefix; });

@@ -33,6 +33,21 @@ inline constexpr std::uint64_t hiding_token_bits = 0xffff'ff00'0000'0000;
          fence.token >= hiding_token_bits;
 }
 
+// A token whose top 16 bits are these belongs to a migration, whose copy clients may read. Only
+// such a fence may have the empty prefix, which is every key and has no floor.
+inline constexpr std::uint64_t import_token_bits = 0xe7cd'0000'0000'0000;
+// The Kubernetes operator's, for spec.bootstrap.etcd.
+inline constexpr std::uint64_t operator_import_token = import_token_bits | 1;
+[[nodiscard]] constexpr bool is_import_token(std::uint64_t token) noexcept {
+  return token >> 48 == import_token_bits >> 48;
+}
+[[nodiscard]] constexpr bool is_import(const Fence& fence) noexcept {
+  return fence.state == Fence::State::restoring && is_import_token(fence.token);
+}
+
+// What the fence answers to a client's write.
+[[nodiscard]] Error refusal_by(const Fence& fence);
+
 // Below `revision`, the history of the prefix counts as compacted: its clients come from another
 // history, and must list again.
 struct PrefixFloor {
@@ -52,7 +67,7 @@ struct Fences {
   [[nodiscard]] std::int64_t floor_of(KeyRange range) const;
 
   // An administrator may delete a moved prefix as a whole.
-  // Possible errors: prefix_read_only, prefix_moved, prefix_compacted.
+  // Possible errors: those of refusal_by(), prefix_compacted.
   [[nodiscard]] Result<void> permit(const Footprint& footprint, bool admin = false) const;
   // No read touches a hidden copy without its token. Commands are not checked where they are
   // applied, because members of 0.4.0 would decide otherwise. Possible errors: prefix_incomplete.
@@ -66,7 +81,7 @@ struct Fences {
 
   // Moves a prefix to `wanted.state` at this revision. Repeating it changes nothing. Possible
   // errors, and then nothing has changed: fence_overlaps, fence_lost, too_many_fences,
-  // prefix_read_only, prefix_moved.
+  // those of refusal_by().
   //
   //   restoring  from any state, and takes the fence over
   //   restoring  with `frozen_at`: from restoring with its token; it records a complete copy

@@ -9,7 +9,8 @@ namespace {
 constexpr std::string_view destructive_commands[] = {
     "del",           "import etcd",    "mirror",           "member add",
     "member remove", "lease revoke",   "actors kill",      "backup create",
-    "backup follow", "backup restore", "snapshot restore", "recover"};
+    "backup follow", "backup restore", "snapshot restore", "recover",
+    "import abort"};
 
 struct Selector {
   const char* name;

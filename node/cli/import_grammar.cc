@@ -1,13 +1,29 @@
+#include <memory>
+
+#include "node/auth/fences.h"
 #include "node/cli/backup_reports.h"
 #include "node/cli/file_word.h"
 #include "node/cli/grammar.h"
 #include "node/cli/interruption.h"
+#include "node/replication/migration/migration.h"
 
 namespace aspen::cli {
 
 namespace {
 
-client::Outcome<Report> run_import(Parsed& parsed) {
+// Without either flag, the command fences the destination until its cutover.
+struct DestinationFlags {
+  bool allows_writes = false;
+  bool managed = false;
+};
+
+CLI::Option* add_allow_writes(CLI::App& command, DestinationFlags& flags) {
+  return command.add_flag("--allow-writes", flags.allows_writes,
+                          "let clients write to the destination's keys before the cutover, "
+                          "although the copy undoes their writes");
+}
+
+client::Outcome<Report> run_import(Parsed& parsed, const DestinationFlags& flags) {
   const Interruption interruption(-1);  // before the clients start their threads
   const auto from = client::Client::create(parsed.other_options);
   if (!from) return tl::unexpected(from.error());
@@ -28,11 +44,15 @@ client::Outcome<Report> run_import(Parsed& parsed) {
   control.on_sync = [&equal](bool holds) { equal.set(holds); };
   control.copied = [&copied](std::int64_t revision) { copied.write(revision); };
   if (parsed.fences) control.before_cutover = [&from] { return replication::fence_writes(**from); };
+  if (!flags.allows_writes && !flags.managed)
+    return replication::migrate(**from, **to, parsed.import, control).map(import_report);
+  if (flags.managed)
+    parsed.import.fence = {"", auth::Fence::State::restoring, auth::operator_import_token};
   return replication::import_keys(**from, **to, parsed.import, control).map(import_report);
 }
 
 // The other way: what this cluster has goes to another one.
-client::Outcome<Report> run_mirror(Parsed& parsed) {
+client::Outcome<Report> run_mirror(Parsed& parsed, const DestinationFlags& flags) {
   const Interruption interruption(-1);  // before the clients start their threads
   const auto from = client::Client::create(parsed.options);
   if (!from) return tl::unexpected(from.error());
@@ -41,6 +61,8 @@ client::Outcome<Report> run_mirror(Parsed& parsed) {
   parsed.import.meter = parsed.meter;
   replication::ImportControl control{parsed.progress};
   control.cutover = interruption.token();
+  if (!flags.allows_writes)
+    return replication::migrate(**from, **to, parsed.import, control).map(import_report);
   return replication::import_keys(**from, **to, parsed.import, control).map(import_report);
 }
 
@@ -51,12 +73,30 @@ void add_mirror_command(CLI::App& app, Parsed& parsed) {
   mirror->add_option("--prefix", parsed.import.prefix, "copy only the keys with this prefix");
   mirror->add_flag("--replace", parsed.replaces,
                    "delete destination keys that this cluster does not have");
-  mirror->callback([&parsed] {
+  const auto flags = std::make_shared<DestinationFlags>();
+  add_allow_writes(*mirror, *flags);
+  mirror->callback([&parsed, flags] {
     parsed.other_flag = "--to";
     parsed.import.mode = replication::CopyMode::follow;
     if (parsed.replaces) parsed.import.extra_keys = replication::ExtraKeys::remove;
     parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
-    parsed.command = [&parsed] { return run_mirror(parsed); };
+    parsed.command = [&parsed, flags] { return run_mirror(parsed, *flags); };
+  });
+}
+
+void add_abort_command(CLI::App& import, Parsed& parsed) {
+  auto* abort = import.add_subcommand(
+      "abort", "give up an import or mirror into this cluster, and let clients write to its keys");
+  abort->add_option("--prefix", parsed.import.prefix, "the --prefix of that command");
+  abort->callback([&parsed] {
+    parsed.command = with_client(parsed, [&parsed](client::Client& client) {
+      return replication::abort_migration(client, parsed.import.prefix).map([&parsed] {
+        Report report;
+        report.facts = {{"prefix", Bytes{parsed.import.prefix}}};
+        report.note = "Clients can write again. The keys copied so far are kept.";
+        return report;
+      });
+    });
   });
 }
 
@@ -85,7 +125,8 @@ void add_import_command(CLI::App& app, Parsed& parsed) {
   import->require_subcommand(1);
   auto* etcd = import->add_subcommand("etcd", "copy the keys and leases of a running etcd cluster");
   add_other_cluster(*etcd, parsed, "from", "etcd");
-  etcd->add_option("--prefix", parsed.import.prefix, "copy only the keys with this prefix");
+  auto* prefix =
+      etcd->add_option("--prefix", parsed.import.prefix, "copy only the keys with this prefix");
   auto* follow = etcd->add_flag(
       "--follow", parsed.follows,
       "keep copying changes until interrupted, then verify that both clusters are in sync");
@@ -105,13 +146,20 @@ void add_import_command(CLI::App& app, Parsed& parsed) {
   for (CLI::Option* each : {fence, until, equal, copied}) each->needs(follow);
   etcd->add_option("--report", parsed.report_file, "also write the result to this file, as JSON");
   etcd->add_flag("--replace", parsed.replaces, "delete destination keys that etcd does not have");
-  etcd->callback([&parsed] {
+  const auto flags = std::make_shared<DestinationFlags>();
+  auto* allow_writes = add_allow_writes(*etcd, *flags);
+  etcd->add_flag("--managed", flags->managed,
+                 "for the Kubernetes operator, which makes the cluster read-only and opens it")
+      ->excludes(allow_writes)
+      ->excludes(prefix);
+  etcd->callback([&parsed, flags] {
     if (parsed.follows) parsed.import.mode = replication::CopyMode::follow;
     if (parsed.replaces) parsed.import.extra_keys = replication::ExtraKeys::remove;
     parsed.other_flag = "--from";
     parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
-    parsed.command = reported(parsed, [&parsed] { return run_import(parsed); });
+    parsed.command = reported(parsed, [&parsed, flags] { return run_import(parsed, *flags); });
   });
+  add_abort_command(*import, parsed);
   add_mirror_command(app, parsed);
 }
 

@@ -185,6 +185,7 @@ constexpr auto pages = std::to_array<Page>({
     {"import etcd",
      "aspenctl import etcd --from https://10.0.1.1:2379 --from-cacert ca.crt --follow",
      "keys, revision (source revision that the copy matches), written, deleted, leases"},
+    {"import abort", "aspenctl import abort --prefix /shop/", "prefix"},
     {"mirror", "aspenctl mirror --to https://10.0.2.1:2379 --to-cacert ca.crt",
      "keys, revision (source revision that the copy matches), written, deleted, leases"},
 });

@@ -76,8 +76,10 @@ Report fences_report(const replication::FenceList& list) {
   Report report;
   report.list = "fences";
   report.columns = {"prefix", "state"};
-  for (const auth::Fence& fence : list.fences)
-    report.rows.push_back({Bytes{fence.prefix}, std::string(auth::name_of(fence.state))});
+  for (const auth::Fence& fence : list.fences) {
+    const std::string state = auth::is_import(fence) ? "importing" : auth::name_of(fence.state);
+    report.rows.push_back({Bytes{fence.prefix}, state});
+  }
   return report;
 }
 
@@ -165,7 +167,7 @@ void add_prefix_commands(CLI::App& app, Parsed& parsed) {
   auto* move = prefix->add_subcommand(
       "move", "move a key prefix from this cluster to another, with a short pause of its writes");
   auto* list =
-      prefix->add_subcommand("list", "list the prefixes that a restore or move has fenced");
+      prefix->add_subcommand("list", "list the prefixes that a restore, move or import has fenced");
   auto* lift = prefix->add_subcommand("unfence", "let clients read and write a fenced prefix");
   for (CLI::App* each : {restore, move, lift}) {
     each->add_option("prefix", parsed.key, "such as /tenant-a/")->required()->check(refuse_empty);

@@ -275,9 +275,9 @@ void check_standby(const Survey& survey, Findings& out) {
   if (standby.restoring_prefixes > 0) {
     out.push_back(
         {"incomplete_prefix", Severity::warning,
-         "The restore or move of a key prefix has not finished.",
+         "A migration, or the restore or move of a key prefix, has not finished.",
          fmt::format("Prefixes in the state `restoring`: {}.", standby.restoring_prefixes),
-         "Run `aspenctl prefix list`. If the restore or move has stopped, run it again."});
+         "Run `aspenctl prefix list`. If the command has stopped, run it again."});
   }
   if (standby.role == ClusterRole::copying) {
     out.push_back({"base_copy", Severity::warning, "The standby's base copy is incomplete.",

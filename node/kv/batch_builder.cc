@@ -135,10 +135,10 @@ Result<LeaseClockResponse> BatchBuilder::end_leases() {
                       memory_bytes_ >= limits::apply_batch_bytes_max;
     if (end.ends_ms > state_.lease_clock_ms || full) break;
     // Nobody can renew the leases of a prefix that is being restored.
-    const Result<bool> waits =
-        end.ends_ms == 0 ? false : fences_.has_fenced_key(end.id, auth::Fence::State::restoring);
-    if (!waits) return tl::unexpected(waits.error());
-    if (*waits) {
+    const Result<const auth::Fence*> fence =
+        end.ends_ms == 0 ? nullptr : fences_.fence_of_lease(end.id, auth::Fence::State::restoring);
+    if (!fence) return tl::unexpected(fence.error());
+    if (*fence != nullptr) {
       if (const auto kept = leases_.restart_lease(end.id); !kept)
         return tl::unexpected(kept.error());
       continue;

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <variant>
 
+#include "node/auth/fences.h"
 #include "node/base/limits.h"
 #include "node/kv/errors.h"
 #include "node/kv/floor.h"
@@ -26,13 +28,19 @@ bool any_operation(const TxnRequest& request, bool (*matches)(const R&)) {
   return std::ranges::any_of(request.success, found) || std::ranges::any_of(request.failure, found);
 }
 
-}  // namespace
-
-Result<void> validate_fenced_prefix(const std::string& prefix) {
-  if (prefix.empty()) return tl::unexpected(errors::empty_key);
+Result<void> validate_fenced_prefix(const std::string& prefix, std::uint64_t token) {
+  if (prefix.empty() && !auth::is_import_token(token)) return tl::unexpected(errors::empty_key);
   if (prefix.size() > limits::permission_key_bytes_max)
     return tl::unexpected(errors::prefix_too_long);
   return {};
+}
+
+}  // namespace
+
+Result<void> validate_fenced_txn(const FencedTxnRequest& request) {
+  return validate_fenced_prefix(request.prefix, request.token).and_then([&request] {
+    return validate(request.txn);
+  });
 }
 
 Result<void> validate_fence(const FenceRequest& request) {
@@ -45,7 +53,13 @@ Result<void> validate_fence(const FenceRequest& request) {
                        fence.state == auth::Fence::State::moved;
   if (!known || !held || !returns || low < 0 || high > raised_revision_max)
     return tl::unexpected(errors::invalid_fence);
-  return validate_fenced_prefix(fence.prefix);
+  const bool imports = fence.state <= auth::Fence::State::restoring && !completes;
+  if (fence.prefix.empty() && !imports) return tl::unexpected(errors::empty_key);
+  return validate_fenced_prefix(fence.prefix, fence.token);
+}
+
+bool claims_new_cluster(const FenceRequest& request) {
+  return request.fence.prefix.empty() && auth::is_import(request.fence) && request.require_empty;
 }
 
 Result<void> validate_role_change(const RoleRequest& request) {

@@ -28,13 +28,19 @@ constexpr std::uint8_t wide_txn_tag = 14;
 constexpr std::uint8_t long_name_tag = 20;
 constexpr std::uint8_t complete_copy_tag = 21;
 constexpr std::uint8_t rotating_replay_tag = 22;
+// These replace the tag of a command with the empty prefix, which members before format 10 refuse.
+constexpr std::uint8_t whole_fence_tag = 24;
+constexpr std::uint8_t whole_fenced_txn_tag = 25;
 
 std::uint8_t replacing_tag(const Request& request) {
   if (const auto* set = std::get_if<FenceRequest>(&request)) {
+    if (set->fence.prefix.empty()) return whole_fence_tag;
     const bool completes =
         set->fence.state == auth::Fence::State::restoring && set->fence.frozen_at != 0;
     return completes ? complete_copy_tag : tag_none;
   }
+  if (const auto* fenced = std::get_if<FencedTxnRequest>(&request))
+    return fenced->prefix.empty() ? whole_fenced_txn_tag : tag_none;
   const auto* replay = std::get_if<ReplayRequest>(&request);
   if (replay != nullptr && replay->rotates_key) return rotating_replay_tag;
   return has_long_name(request) ? long_name_tag : tag_none;
@@ -161,9 +167,7 @@ constexpr std::tuple command_rows{
   Row<FencedTxnRequest>{.tag = 16, .format = 7,
     .frees_space = [](const FencedTxnRequest& m) { return txn_has_no_put(m.txn); },
     .reads_stored_rows = [](const FencedTxnRequest& m) { return txn_reads_history(m.txn); },
-    .validate = [](const FencedTxnRequest& m) {
-      return validate_fenced_prefix(m.prefix).and_then([&m] { return validate(m.txn); }); },
-    .etcd_size = fenced_txn_bytes,
+    .validate = validate_fenced_txn, .etcd_size = fenced_txn_bytes,
     .encode = fenced_txn_fields, .decode = fenced_txn_fields,
     .apply = [](BatchBuilder& builder, const FencedTxnRequest& m) {
       return builder.part<KeyPart>().txn(m.txn); }},
@@ -241,6 +245,8 @@ constexpr auto entries_by_tag = [] {
   entries[long_name_tag] = {9, read_as<AuthRequest>};
   entries[complete_copy_tag] = {9, read_as<FenceRequest>};
   entries[rotating_replay_tag] = {9, read_rotating_replay};
+  entries[whole_fence_tag] = {10, read_as<FenceRequest>};
+  entries[whole_fenced_txn_tag] = {10, read_as<FencedTxnRequest>};
   const auto add = [&entries]<class R>(const Row<R>& row) {
     ASPEN_ASSERT(row.tag != tag_none && row.tag != caller_tag && entries[row.tag].format == 0);
     static_assert(row_of<R>.tag <= announced_tag_max || row_of<R>.format > announced_format_max,
@@ -320,8 +326,9 @@ Result<Request> decode_request(std::string_view text, const Bytes* source) {
   Request request;
   io.require(entry.format != 0);
   if (in.ok()) entry.decode(io, request);
-  io.require(replacing_tag(request) ==
-             (tag >= long_name_tag && tag <= rotating_replay_tag ? tag : tag_none));
+  const bool replaces = (tag >= long_name_tag && tag <= rotating_replay_tag) ||
+                        tag == whole_fence_tag || tag == whole_fenced_txn_tag;
+  io.require(replacing_tag(request) == (replaces ? tag : tag_none));
   if (!in.done()) return fail(Code::corrupt, "malformed request in a command");
   return request;
 }

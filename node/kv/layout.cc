@@ -118,8 +118,8 @@ std::string lease_row(LeaseId id) {
   return row;
 }
 
+// With the empty key: the prefix of all rows of the lease.
 std::string attached_row(LeaseId id, std::string_view key) {
-  ASPEN_ASSERT(!key.empty());
   std::string row;
   row.reserve(attached_prefix_bytes + key.size());
   row.push_back('a');

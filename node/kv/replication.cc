@@ -7,6 +7,7 @@
 
 #include "node/auth/codec.h"
 #include "node/base/assert.h"
+#include "node/kv/command_checks.h"
 #include "node/kv/errors.h"
 #include "node/kv/floor.h"
 #include "node/kv/layout.h"
@@ -64,6 +65,8 @@ Error refusal_of(ClusterRole role) noexcept {
 }
 
 Result<void> check_role(ClusterRole role, const Request& request) {
+  const auto* fence = std::get_if<FenceRequest>(&request);
+  if (role == ClusterRole::copying && fence != nullptr && claims_new_cluster(*fence)) return {};
   const bool passes = role == ClusterRole::primary ||
                       std::holds_alternative<AlarmRequest>(request) ||
                       std::holds_alternative<RoleRequest>(request) ||

@@ -2,6 +2,7 @@
 //
 //   primary ──demote──> demoted ──first batch──> standby ──promote, fail_over──> primary
 //   an empty primary ──follow──> copying ──end of the copy──> standby ──a new copy──> copying
+//   copying, with no batch yet ──a migration's fence of every key──> primary
 //
 // Thread: any; calls with a store block on it.
 #pragma once

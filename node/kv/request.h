@@ -14,7 +14,7 @@ namespace aspen::kv {
 // format up to that number, of commands and of the messages between nodes
 // (node/actors/wire/frame.h). A new command therefore takes a number that no build has announced
 // yet: one above replica::announced_format.
-inline constexpr std::uint8_t newest_command_format = 9;
+inline constexpr std::uint8_t newest_command_format = 10;
 
 // The replicated commands. Each has a row in the table of command_table.cc.
 using RequestVariant =

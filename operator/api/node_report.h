@@ -107,4 +107,12 @@ struct RoleChange {
   friend bool operator==(const RoleChange&, const RoleChange&) = default;
 };
 
+// A cluster as the target of a migration from etcd.
+enum class MigrationTarget : std::uint8_t {
+  unknown,
+  awaiting,  // as Init leaves it: in the role `copying`, which takes no write
+  closed,    // the operator's fence covers every key
+  open,
+};
+
 }  // namespace aspen::api

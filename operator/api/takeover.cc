@@ -49,6 +49,7 @@ TakeoverRecord decode_takeover_record(const Json& record) {
   ASPEN_ASSERT(!phase.empty());
   out.revision = number_of(record, "revision");
   out.message = text_of(record, "message");
+  out.read_only = flag_of(record, "readOnly");
   return out;
 }
 
@@ -60,6 +61,7 @@ Json encode(const TakeoverRecord& record) {
   ASPEN_ASSERT(phase.is_string() || record.phase == TakeoverPhase::none);
   return {{"phase", std::move(phase)},
           {"revision", record.revision == 0 ? Json() : Json(record.revision)},
+          {"readOnly", record.read_only ? Json(true) : Json()},
           {"message",
            record.message.empty() ? Json() : Json(record.message.substr(0, takeover_message_max))}};
 }

@@ -31,6 +31,7 @@ struct TakeoverRecord {
   TakeoverPhase phase = TakeoverPhase::none;
   std::int64_t revision = 0;  // of the etcd, when all was here
   std::string message;        // what went wrong last
+  bool read_only = false;     // the operator has fenced the cluster, and has yet to open it
   friend bool operator==(const TakeoverRecord&, const TakeoverRecord&) = default;
 };
 

@@ -8,7 +8,9 @@
 #include "operator/control/cluster_jobs.h"
 #include "operator/control/fields.h"
 #include "operator/control/job_words.h"
+#include "operator/control/member_targets.h"
 #include "operator/control/observe.h"
+#include "operator/plan/release.h"
 
 namespace aspen::control {
 
@@ -164,7 +166,16 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
     job->outdated = cluster.spec.etcd &&
                     wish_hash((*seen)->job) != wish_hash(plan::takeover_job(cluster, defaults_));
   }
-  plan::TakeoverPlan plan = plan::plan_takeover(cluster, job, *claims);
+  const TargetResult read = read_target(cluster);
+  const api::MigrationTarget target = read.value_or(api::MigrationTarget::unknown);
+  plan::TakeoverPlan plan = plan::plan_takeover(cluster, job, *claims, target);
+  const ChangeResult changed =
+      read ? change_target(plan.step, cluster, target) : tl::unexpected(read.error());
+  if (!changed && !claims->ended) {
+    plan.record = cluster.takeover;
+    if (plan.record.phase != TakeoverPhase::none)
+      plan.record.message = "the cluster cannot be fenced or opened: " + changed.error().message;
+  }
   const ApiResult<void> taken = execute(plan.step, cluster, *seen, stop);
   if (!taken) {
     if (plan.step != TakeoverStep::make_job) return tl::unexpected(taken.error());
@@ -179,15 +190,42 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
   }
   if (!taken) return tl::unexpected(taken.error());
   if (!marked) return tl::unexpected(marked.error());
-  return plan.record.phase == TakeoverPhase::switching;
+  return plan.record.phase == TakeoverPhase::switching || plan.step == TakeoverStep::close_target ||
+         !changed;
+}
+
+TargetResult MigrationReconciler::read_target(const api::Cluster& cluster) {
+  if (plan::is_final(cluster.takeover.phase) || cluster.spec.paused)
+    return api::MigrationTarget::unknown;
+  if (plan::lacks_import_fence(cluster.status.version)) return api::MigrationTarget::open;
+  if (!cluster.status.may_serve()) return api::MigrationTarget::unknown;
+  const std::optional<NodeTargets> members = member_targets(ports_.caches, cluster);
+  if (!members) return tl::unexpected(ChangeFailure{{}, "it has no client certificate yet"});
+  return ports_.nodes.read_target(*members);
+}
+
+ChangeResult MigrationReconciler::change_target(TakeoverStep step, const api::Cluster& cluster,
+                                                api::MigrationTarget target) {
+  if (step != TakeoverStep::close_target && step != TakeoverStep::open_target) return {};
+  const std::optional<NodeTargets> members = member_targets(ports_.caches, cluster);
+  if (!members || !ports_.leads())
+    return tl::unexpected(ChangeFailure{{}, "the operator has lost its lease or its certificate"});
+  if (step == TakeoverStep::open_target)
+    return ports_.nodes.change_target(*members, TargetChange::open);
+  return ports_.nodes.change_target(*members, target == api::MigrationTarget::awaiting
+                                                  ? TargetChange::claim
+                                                  : TargetChange::close);
 }
 
 ApiResult<void> MigrationReconciler::execute(TakeoverStep step, const api::Cluster& cluster,
                                              const std::optional<ImportJob>& seen,
                                              const std::stop_token& stop) {
-  ASPEN_ASSERT(seen || step == TakeoverStep::nothing || step == TakeoverStep::make_job);
+  ASPEN_ASSERT(seen || step == TakeoverStep::nothing || step == TakeoverStep::make_job ||
+               step == TakeoverStep::close_target || step == TakeoverStep::open_target);
   switch (step) {
     case TakeoverStep::nothing:
+    case TakeoverStep::close_target:
+    case TakeoverStep::open_target:
       return {};
     case TakeoverStep::make_job:
       return made(ports_.api.create(resources::jobs, plan::takeover_job(cluster, defaults_), stop));

@@ -1,5 +1,6 @@
 // Migrates a running etcd into a new cluster: runs the import Job, reports its progress in
-// status.etcd, and signals the cutover to its pod. plan::plan_takeover() makes the decisions.
+// status.etcd, signals the cutover to its pod, and keeps the cluster read-only until then.
+// plan::plan_takeover() makes the decisions.
 //
 // The key is an AspenCluster, separate from that cluster's own key because clients cannot write
 // during a cutover. A change of the cluster, its claims or its Job starts a reconcile, which reads
@@ -27,7 +28,7 @@ class MigrationReconciler {
   [[nodiscard]] ReconcileResult reconcile(const NamespacedName& key, const std::stop_token& stop);
 
  private:
-  // Takes one step, and returns whether the cutover is in progress.
+  // Takes one step, and returns whether the next one is due without a change in Kubernetes.
   [[nodiscard]] ApiResult<bool> advance(const api::Cluster& cluster, const Object& resource,
                                         const std::stop_token& stop);
   // Reads the members' claims while the migration may run.
@@ -47,6 +48,11 @@ class MigrationReconciler {
   [[nodiscard]] ApiResult<void> execute(plan::TakeoverStep step, const api::Cluster& cluster,
                                         const std::optional<ImportJob>& seen,
                                         const std::stop_token& stop);
+  // `unknown` if the plan does not need it, or the cluster cannot answer yet.
+  [[nodiscard]] TargetResult read_target(const api::Cluster& cluster);
+  // Takes the step if it is one for the members.
+  [[nodiscard]] ChangeResult change_target(plan::TakeoverStep step, const api::Cluster& cluster,
+                                           api::MigrationTarget target);
   [[nodiscard]] ApiResult<void> set_running(const Json& job, bool runs,
                                             const std::stop_token& stop);
   [[nodiscard]] ApiResult<void> write_status(const api::Cluster& cluster, const Object& resource,

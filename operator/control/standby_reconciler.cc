@@ -143,6 +143,8 @@ ReconcileResult StandbyReconciler::reconcile(const NamespacedName& key,
     records_.forget(key);
     return {};
   }
+  // Until its fence is set, a migration's target has the role of a new standby.
+  if (cluster->takeover.phase == api::TakeoverPhase::pending) return {};
   if (!ports_.leads()) return {true, job_recheck};
   ClusterJobs::Memory& memory = records_.of(key).memory;
   if (!memory.own_writes.shown(ports_.clock.now())) return ReconcileResult::suspend(caches_follow);

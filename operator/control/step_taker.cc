@@ -11,6 +11,7 @@
 #include "operator/control/cluster_jobs.h"
 #include "operator/control/fields.h"
 #include "operator/plan/standby.h"
+#include "operator/plan/takeover.h"
 
 namespace aspen::control {
 
@@ -102,7 +103,7 @@ StepResult<> StepTaker::take_one(const plan::InitCluster& step) {
   first.endpoints = {plan::client_address(facts_.cluster, step.ordinals.front())};
   std::vector<MemberAddresses> listed;
   for (const int ordinal : step.ordinals) listed.push_back(addresses(ordinal));
-  const ClusterRole role = plan::initial_role(facts_.cluster);
+  ClusterRole role = plan::initial_role(facts_.cluster);
   const bool begun = std::ranges::any_of(facts_.reports, [&step](const auto& each) {
     return each.second.cluster_id == step.cluster_id;
   });
@@ -114,6 +115,7 @@ StepResult<> StepTaker::take_one(const plan::InitCluster& step) {
                                      {{"standby", api::encode(status)}});
     if (!marked) return Obstacle::failed(to_string(marked.error()));
   }
+  if (plan::begins_read_only(facts_)) role = ClusterRole::copying;
   ChangeResult result = ports_.nodes.init(first, step.cluster_id, listed, role);
   // An interrupted Init resumes only in its own role, and the spec may have changed since.
   if (begun && !result && result.error().conclusion == ChangeConclusion::refused) {

@@ -14,4 +14,9 @@ namespace aspen::plan {
 // Whether `version` is of a release before `release`. A build of one's own is not.
 [[nodiscard]] bool is_before(const std::string& version, const std::string& release);
 
+// Whether the version is one before 0.6, whose members cannot fence every key for a migration.
+[[nodiscard]] inline bool lacks_import_fence(const std::string& version) {
+  return is_before(version, "0.6.0");
+}
+
 }  // namespace aspen::plan

@@ -1,5 +1,6 @@
 #include "operator/plan/takeover.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -7,11 +8,13 @@
 #include "node/base/text.h"
 #include "operator/api/json_text.h"
 #include "operator/plan/ownership.h"
+#include "operator/plan/release.h"
 #include "operator/plan/rules.h"
 
 namespace aspen::plan {
 
 using api::Json;
+using api::MigrationTarget;
 using api::TakeoverPhase;
 
 namespace {
@@ -32,6 +35,12 @@ std::vector<std::string> arguments_of(const api::Cluster& cluster) {
                    {"import", "etcd", "--from", endpoints, "--replace", "--follow", "--fence",
                     "--until-file", word_file, "--while-equal", equal_file, "--copied-file",
                     copied_file, "--report", report_file});
+  // With spec.image the Job runs the members' aspenctl, which in 0.5.0 has neither flag.
+  if (cluster.takeover.read_only) {
+    arguments.emplace_back("--managed");
+  } else if (cluster.spec.image.empty()) {
+    arguments.emplace_back("--allow-writes");
+  }
   if (!wish.secret.empty()) add_source_tls_flags(etcd_mount, arguments);
   return arguments;
 }
@@ -58,9 +67,16 @@ std::int64_t revision_in(const std::string& report) {
   return api::number_of(api::parse_json(report).value_or(Json()), "revision");
 }
 
-// The status has no record of a migration. Safety: only a cluster without data begins one.
+// A cluster with a source is in the same role while it copies from there.
+bool awaits_fence(const api::Cluster& cluster, MigrationTarget target) {
+  return target == MigrationTarget::awaiting &&
+         !(cluster.spec.standby && cluster.spec.standby->source);
+}
+
+// The status has no record of a migration. Safety: only a cluster without data begins one, and only
+// one that no client has written to resumes it.
 TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
-                            const TakeoverClaims& claims) {
+                            const TakeoverClaims& claims, MigrationTarget target) {
   TakeoverPlan plan;
   ASPEN_ASSERT(cluster.takeover.phase == TakeoverPhase::none);
   if (!cluster.spec.etcd) return plan;
@@ -69,8 +85,10 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
     plan.record.phase = TakeoverPhase::pending;
   } else if (job && job->orphaned && !job->over) {
     plan.step = TakeoverStep::end_job;
-  } else if (cluster.status.cluster_id.empty()) {
+  } else if (cluster.status.cluster_id.empty() || target == MigrationTarget::unknown) {
     return plan;  // the claims may be of a former cluster, and be deleted yet
+  } else if (target == MigrationTarget::closed || awaits_fence(cluster, target)) {
+    plan.record.phase = TakeoverPhase::copying;
   } else if (own && job->state == TakeoverJob::State::succeeded) {
     plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
   } else if (own && !job->suspended && !job->over) {
@@ -129,7 +147,64 @@ TakeoverPlan follow(const api::Cluster& cluster, const std::optional<TakeoverJob
   return plan;
 }
 
+// Ends the Job, and then opens the cluster.
+TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
+                     MigrationTarget target, const std::string& why) {
+  TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
+  ASPEN_ASSERT(!is_final(plan.record.phase));
+  ASPEN_ASSERT(!why.empty());
+  if (job && !job->over && job->state != TakeoverJob::State::succeeded) {
+    plan.step = TakeoverStep::end_job;
+    return plan;
+  }
+  // An import without a fence would undo the writes of those who are told that it has stopped.
+  if (job && job->runs && !plan.record.read_only) return plan;
+  if (target == MigrationTarget::unknown && !cluster.status.cluster_id.empty()) return plan;
+  if (awaits_fence(cluster, target)) {
+    plan.step = TakeoverStep::close_target;  // the way out of its role
+    return plan;
+  }
+  if (target == MigrationTarget::closed) plan.step = TakeoverStep::open_target;
+  plan.record = {TakeoverPhase::stopped, 0, why + ": the keys copied so far are kept"};
+  return plan;
+}
+
+// follow(), with the fence set before the Job and lifted after it.
+TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
+                           MigrationTarget target) {
+  TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
+  ASPEN_ASSERT(cluster.spec.etcd.has_value());
+  ASPEN_ASSERT(target != MigrationTarget::unknown);
+  const bool closed = target == MigrationTarget::closed;
+  if (job && !job->orphaned && job->state == TakeoverJob::State::succeeded) {
+    plan = follow(cluster, job);
+    if (closed) plan.step = TakeoverStep::open_target;
+    return plan;
+  }
+  if (target == MigrationTarget::open && plan.record.read_only)
+    return abandon(cluster, job, target, "the cluster was opened to writes before the cutover");
+  // Of a migration that began with members of 0.5.0, once they are upgraded.
+  const std::string& version = cluster.status.version;
+  const bool ends = job && (job->over || cluster.spec.etcd->switches);
+  const bool upgraded = !version.empty() && !lacks_import_fence(version) && !ends;
+  if (target == MigrationTarget::awaiting || (!closed && upgraded)) {
+    plan.step = TakeoverStep::close_target;
+    return plan;
+  }
+  // The Job's arguments follow the record, so that comes first.
+  if (closed == plan.record.read_only) plan = follow(cluster, job);
+  plan.record.read_only = closed;
+  return plan;
+}
+
 }  // namespace
+
+bool begins_read_only(const Facts& facts) {
+  return facts.cluster.spec.etcd && !is_final(facts.cluster.takeover.phase) &&
+         std::ranges::none_of(facts.reports, [](const auto& each) {
+           return lacks_import_fence(each.second.version);
+         });
+}
 
 std::string takeover_name(const api::Cluster& cluster) {
   return cluster.name + "-takeover";
@@ -159,9 +234,8 @@ bool is_final(TakeoverPhase phase) {
 }
 
 TakeoverPlan plan_takeover(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
-                           const TakeoverClaims& claims) {
+                           const TakeoverClaims& claims, MigrationTarget target) {
   TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
-  const bool may_run = job && !job->over && job->state != TakeoverJob::State::succeeded;
   const bool has_id = !cluster.status.cluster_id.empty();
   ASPEN_ASSERT(!cluster.name.empty());
   ASPEN_ASSERT(!claims.ended || is_final(claims.ended->phase));
@@ -171,19 +245,15 @@ TakeoverPlan plan_takeover(const api::Cluster& cluster, const std::optional<Take
     // A Job that succeeded is suspended too: a copy of it without its status would run again.
     if (job && !job->over) plan.step = TakeoverStep::end_job;
   } else if (plan.record.phase == TakeoverPhase::none) {
-    return without_record(cluster, job, claims);
+    return without_record(cluster, job, claims, target);
   } else if (plan.record.phase == TakeoverPhase::pending && !has_id && claims.exist) {
     plan.record = {};  // a new cluster gets its id first, so these claims were there before
   } else if (!cluster.spec.etcd) {
-    plan.step = may_run ? TakeoverStep::end_job : TakeoverStep::nothing;
-    // People write here once they are told.
-    if (may_run || (job && job->runs)) return plan;
-    plan.record = {TakeoverPhase::stopped, 0,
-                   "spec.bootstrap.etcd was removed: the keys copied so far are kept"};
+    return abandon(cluster, job, target, "spec.bootstrap.etcd was removed");
   } else if (cluster.spec.hibernated) {
     if (job) plan.step = TakeoverStep::remove_job;
-  } else if (cluster.status.may_serve() && !cluster.status.cluster_id.empty()) {
-    return follow(cluster, job);
+  } else if (cluster.status.may_serve() && has_id && target != MigrationTarget::unknown) {
+    return follow_fenced(cluster, job, target);
   }
   return plan;
 }
@@ -209,6 +279,13 @@ Ruling await_takeover(const View& view) {
     std::vector<int> ordinals;
     for (const auto& [ordinal, claim] : view.facts().claims) ordinals.push_back(ordinal);
     decision.message = former_volumes_message(view, ordinals, "the source etcd");
+    return decision;
+  }
+  if (lacks_import_fence(cluster.spec.version)) {
+    decision.trouble = "MigrationRefused";
+    decision.message =
+        "spec.bootstrap.etcd needs spec.version 0.6.0 or newer: older members accept writes that "
+        "the migration deletes";
     return decision;
   }
   if (cluster.takeover.phase != TakeoverPhase::none) return std::nullopt;

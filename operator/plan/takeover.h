@@ -6,13 +6,20 @@
 // that comes late, from an operator that is gone, starts nothing. The status may be lost or
 // restored from an old copy, so it is not the only evidence: a migration begins only while the
 // cluster has no claims, and its end is also recorded on the claims.
+//
+// Safety: for the same reason no client writes before the cutover. Init leaves the cluster in a
+// role that takes no write, and the operator exchanges that for a fence of every key. The Job
+// writes under that fence but never sets or lifts it, so it can change nothing in an open cluster.
+// Only members of 0.5.0 have no such fence.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
 
+#include "operator/api/node_report.h"
 #include "operator/plan/client_pod.h"
+#include "operator/plan/facts.h"
 
 namespace aspen::plan {
 
@@ -61,7 +68,9 @@ enum class TakeoverStep : std::uint8_t {
   run_job,
   remove_job,
   end_job,
-  say_switch
+  say_switch,
+  close_target,
+  open_target
 };
 
 struct TakeoverPlan {
@@ -70,7 +79,10 @@ struct TakeoverPlan {
 };
 [[nodiscard]] TakeoverPlan plan_takeover(const api::Cluster& cluster,
                                          const std::optional<TakeoverJob>& job,
-                                         const TakeoverClaims& claims = {});
+                                         const TakeoverClaims& claims = {},
+                                         api::MigrationTarget target = api::MigrationTarget::open);
+// Whether Init must leave the cluster api::MigrationTarget::awaiting.
+[[nodiscard]] bool begins_read_only(const Facts& facts);
 // Whether the migration has ended for good.
 [[nodiscard]] bool is_final(api::TakeoverPhase phase);
 

@@ -65,6 +65,14 @@ using PolicyResult = tl::expected<std::optional<auth::Update>, ChangeFailure>;
 
 using RoleResult = tl::expected<api::RoleReport, ChangeFailure>;
 
+// What a cluster does with clients' writes, as far as a migration into it is concerned.
+using TargetResult = tl::expected<api::MigrationTarget, ChangeFailure>;
+enum class TargetChange {
+  claim,  // fences a cluster that is `awaiting`, and no other
+  close,  // fences a cluster that is `open`
+  open,
+};
+
 // A connection takes memory, so only so many clusters of each lane are asked at a time. Silent
 // members then delay no cluster of another lane. `suspect`: a member missed a report although all
 // pods are ready. That is often transient, and revocations and backups wait for the next report.
@@ -108,6 +116,10 @@ class NodeControl {
   [[nodiscard]] virtual RoleResult read_role(const NodeTargets& targets) = 0;
   [[nodiscard]] virtual ChangeResult change_role(const NodeTargets& targets,
                                                  const api::RoleChange& change) = 0;
+
+  [[nodiscard]] virtual TargetResult read_target(const NodeTargets& targets) = 0;
+  [[nodiscard]] virtual ChangeResult change_target(const NodeTargets& targets,
+                                                   TargetChange change) = 0;
 };
 
 }  // namespace aspen

@@ -20,6 +20,21 @@ Error error_of_fences(const Result<void>& result) {
   return result ? Error{} : result.error();
 }
 
+TEST(Fences, TheFenceOfEveryKeyIsStoredAsOneForEachFirstByte) {
+  Fences whole;
+  ASSERT_TRUE(whole.set({"", FenceState::restoring, operator_import_token}, 5));
+  EXPECT_EQ(error_of_fences(whole.permit({.writes = {{"a", {}}}})), errors::bootstrap_read_only);
+  Fences parts;
+  for (int byte = 0; byte < 256; ++byte) {
+    parts.fences.push_back(
+        {std::string(1, static_cast<char>(byte)), FenceState::restoring, operator_import_token});
+  }
+  EXPECT_EQ(encode(whole), encode(parts));
+  EXPECT_EQ(decode<Fences>(encode(whole)).value(), whole);
+  parts.fences.pop_back();
+  EXPECT_EQ(decode<Fences>(encode(parts)).value(), parts);
+}
+
 TEST(Fences, OnlyTheHolderCompletesAMove) {
   Fences all;
   const auto set = [&all](FenceState state, std::uint64_t token) {

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`aspenctl import etcd`: keys, bytes of any kind and leases are copied; what is here alone is not
-deleted unasked; a move under writes, while the leader dies, loses nothing.
+deleted unasked; a move under writes, while the leader dies, loses nothing; the destination refuses
+clients' writes until the cutover.
 
 Exit 77: there is no etcd or etcdctl.
 """
@@ -8,12 +9,14 @@ import os
 import shutil
 import signal
 import threading
+from unittest import mock
 
 import aspenctl
 import etcdctl
 from aspenctl import Running, ask, expect, run
+from auth_client import enable_auth
 from cluster import Cluster, EtcdCluster
-from verdict import must, run_cases, run_main
+from verdict import must, run_cases, run_main, told
 
 KEYS = 700  # several pages and transactions
 
@@ -93,13 +96,15 @@ def a_mirror(etcd, aspen):
 def a_cluster_is_not_copied_onto_itself(_, aspen):
     done = import_etcd(aspen, aspen, "--follow")
     expect(done.returncode, 1, done.stderr)
+    ask(aspen.endpoints(), "del", "not/fenced")
 
 
 def an_import_that_slept_copies_what_ended_meanwhile(etcd, aspen):
+    """Without a fence, as in a destination that is etcd, a copied lease can expire."""
     lease = ask(etcd.endpoints(), "lease", "grant", "5")["lease"]
     with Running(etcd.endpoints(), "-o", "json", "lease", "keep-alive", lease) as holder, \
             Running(aspen.endpoints(), "import", "etcd", "--from", etcd.endpoints(),
-                    "--prefix", "held", "--follow") as move:
+                    "--prefix", "held", "--follow", "--allow-writes") as move:
         holder.wait_for(lambda h: h.rows(), "a renewal")
         aspenctl.etcd(etcd.endpoints(), "put", "held", "1", f"--lease={lease}")
         move.wait_for(lambda _: len(content(aspen, "held")) == 1, "the copy")
@@ -191,6 +196,7 @@ def a_copy_outlives_an_etcd_that_was_put_back(_, aspen):
             expect(move.wait(), 1, move.errors())
             expect("rolled back to an older state" in move.errors(), True, move.errors())
         expect(run(aspen.endpoints(), *command).returncode, 1, "when it is started again")
+    ask(aspen.endpoints(), "import", "abort", "--prefix", "aged/")
     expect(len(content(aspen, "aged/")), 2, "keys")
 
 
@@ -203,6 +209,8 @@ def an_interruption_lets_the_etcd_alone(etcd, aspen):
         move.wait_for(lambda _: os.path.exists(mark), "both are equal")
         expect(move.end(signal.SIGTERM), 1, "an interruption")
     ask(etcd.endpoints(), "put", "app/accepted", "1")
+    told(import_etcd(etcd, aspen, "--replace"), 1, "import abort --prefix nobody/")
+    ask(aspen.endpoints(), "import", "abort", "--prefix", "nobody/")
 
 
 def a_move_at_a_word(etcd, aspen):
@@ -228,6 +236,88 @@ def a_move_at_a_word(etcd, aspen):
     expect(keys > 0, True, "keys")
 
 
+def following(target, *command):
+    move = Running(target.endpoints(), *command)
+    move.wait_for(lambda m: "copying further changes" in m.errors(), "the first pass")
+    return move
+
+
+def refuses_writes(aspen, lease):
+    for command in (("put", "shop/new", "x"), ("put", "shop/a", "x"), ("del", "shop/a"),
+                    ("del", "s", "--prefix"), ("lease", "revoke", lease)):
+        told(run(aspen.endpoints(), *command), 1, "until the cutover", "aspenctl import abort")
+
+
+def the_destination_is_read_only_until_the_cutover(*scope):
+    with EtcdCluster.formed(1) as etcd, Cluster.formed(3) as aspen:
+        lease = ask(etcd.endpoints(), "lease", "grant", "300")["lease"]
+        aspenctl.etcd(etcd.endpoints(), "put", "shop/a", "1", f"--lease={lease}")
+        ask(etcd.endpoints(), "put", "shop/b", "1")
+        command = ("import", "etcd", "--from", etcd.endpoints(), "--follow", *scope)
+        with following(aspen, *command):
+            refuses_writes(aspen, lease)
+            expect(run(aspen.endpoints(), "put", "other", "x").returncode, 0 if scope else 1,
+                   "a key outside the prefix")
+            expect(equal(etcd, aspen, "shop/"), 2, "keys")
+        # The importer was killed.
+        leader = aspen.wait_leader()
+        aspen.kill(leader)
+        aspen.wait_leader()
+        refuses_writes(aspen, lease)
+        expect(ask(aspen.endpoints(), "prefix", "list")["fences"][0]["state"], "importing", "state")
+        ask(etcd.endpoints(), "del", "shop/b")
+        with following(aspen, *command) as first, following(aspen, *command) as second:
+            ask(etcd.endpoints(), "put", "shop/c", "1")
+            expect(first.wait(), 1, "an importer that was taken over")
+            refuses_writes(aspen, lease)
+            ask(etcd.endpoints(), "put", "shop/last", "1")
+            expect(second.end(signal.SIGINT), 0, second.errors())
+        expect(equal(etcd, aspen, "shop/"), 3, "keys")
+        ask(aspen.endpoints(), "put", "shop/new", "x")
+        ask(aspen.endpoints(), "lease", "revoke", lease)
+
+
+def a_lease_outlives_a_dead_importer_and_ends_after_the_cutover(etcd, _):
+    lease = ask(etcd.endpoints(), "lease", "grant", "3")["lease"]
+    with Cluster.formed(1) as aspen, \
+            Running(etcd.endpoints(), "lease", "keep-alive", lease) as holder:
+        aspenctl.etcd(etcd.endpoints(), "put", "brief", "1", f"--lease={lease}")
+        with following(aspen, "import", "etcd", "--from", etcd.endpoints(), "--follow"):
+            pass
+        longer = ask(aspen.endpoints(), "lease", "grant", "4")["lease"]
+        holder.wait_for(lambda _: longer not in run(aspen.endpoints(), "lease", "list").stdout,
+                        "the end of a longer lease")
+        expect(len(content(aspen, "brief")), 1, "keys")
+        must(import_etcd(etcd, aspen))
+        holder.wait_for(lambda _: not content(aspen, "brief"), "the end of the copied lease")
+
+
+def an_aborted_mirror_changes_nothing_more(*_):
+    with Cluster.formed(1) as source, Cluster.formed(1) as target, Cluster.formed(1) as other:
+        ask(source.endpoints(), "put", "a", "source")
+        ask(other.endpoints(), "put", "b", "other")
+        told(run(target.endpoints(), "import", "abort"), 1, "no unfinished migration")
+        with following(source, "mirror", "--to", target.endpoints()) as mirror:
+            told(run(target.endpoints(), "put", "a", "client"), 1, "until the cutover")
+            told(import_etcd(other, target), 1, "--replace")
+            ask(target.endpoints(), "import", "abort")
+            ask(target.endpoints(), "put", "a", "client")
+            ask(source.endpoints(), "put", "a", "later")
+            expect(mirror.wait(), 1, mirror.errors())
+        expect(content(target)[0]["value"], "client", "the acknowledged write")
+
+
+def only_root_can_fence(etcd, _):
+    ask(etcd.endpoints(), "put", "shop/a", "1")
+    with Cluster.formed(1, flags=["--bcrypt-cost", "4"]) as aspen:
+        enable_auth(aspen).add_tenant("shop")
+        with mock.patch.dict(os.environ, ASPEN_USER="shop", ASPEN_PASSWORD="shop-secret"):
+            told(import_etcd(etcd, aspen, "--prefix", "shop/"), 1, "root", "--allow-writes")
+            expect(content(aspen, "shop/"), [], "after a refusal")
+            must(import_etcd(etcd, aspen, "--prefix", "shop/", "--allow-writes"))
+            expect(len(content(aspen, "shop/")), 1, "keys")
+
+
 def main():
     etcdctl.command_line(against_etcd=False)
     etcdctl.need_etcd()
@@ -239,7 +329,11 @@ def main():
                    an_import_that_slept_copies_what_ended_meanwhile,
                    an_etcd_that_asks_for_certificates, an_interruption_lets_the_etcd_alone,
                    a_copy_outlives_an_etcd_that_lost_its_disk,
-                   a_copy_outlives_an_etcd_that_was_put_back, a_move_at_a_word), etcd, aspen)
+                   a_copy_outlives_an_etcd_that_was_put_back, a_move_at_a_word,
+                   a_lease_outlives_a_dead_importer_and_ends_after_the_cutover,
+                   an_aborted_mirror_changes_nothing_more, only_root_can_fence), etcd, aspen)
+    for scope in ((), ("--prefix", "shop/")):
+        run_cases((the_destination_is_read_only_until_the_cutover,), *scope)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "node/auth/errors.h"
+#include "node/auth/fences.h"
 #include "node/kv/audit.h"
 #include "node/kv/errors.h"
 #include "node/kv/layout.h"
@@ -26,6 +27,10 @@ class FenceTest : public MachineTest {
   static FencedTxnRequest fenced_put(std::uint64_t token, const std::string& key) {
     return {"a/", token, {{}, {{put(key, "v")}}, {}}};
   }
+  static constexpr std::uint64_t import_token = auth::import_token_bits | 7;
+  static FenceRequest fence_all(FenceState to, bool require_empty = false) {
+    return {{"", to, import_token}, 0, require_empty};
+  }
   [[nodiscard]] char state_format() const { return state.get(layout::state_row).value()->front(); }
 };
 
@@ -43,6 +48,62 @@ TEST_F(FenceTest, OnlyTheRestoreWritesItsPrefixAlsoAfterARestart) {
   fence(FenceState::none);
   EXPECT_EQ(refusal(fenced_put(7, "a/2")), auth::errors::fence_lost);
   EXPECT_EQ(refusal(put("a/2", "v")), Error{});
+}
+
+TEST_F(FenceTest, OnlyAMigrationWritesWhileItFencesEveryKey) {
+  for (const LeaseId id : {1, 2}) ASSERT_TRUE(machine.run(LeaseGrantRequest{id, 5}));
+  ASSERT_EQ(refusal(fence_all(FenceState::restoring)), Error{});
+  const std::string lowest(1, '\0');
+  const FencedTxnRequest copy{
+      "", import_token, {{}, {{put(lowest, "v")}, {PutRequest{"\xff", "v", 1}}}, {}}};
+  EXPECT_EQ(refusal(copy), Error{});
+  machine.open();
+  for (const Request& write : std::vector<Request>{
+           put(lowest, "w"), put("\xff\xff", "w"), del("a", "b"), EraseRequest{lowest, lowest},
+           TxnRequest{{}, {}, {{put("a", "v")}}}, LeaseRevokeRequest{1}})
+    EXPECT_EQ(refusal(write), auth::errors::import_read_only);
+  EXPECT_EQ(refusal(LeaseRevokeRequest{2}), Error{}) << "it has no keys";
+  EXPECT_EQ(refusal(get("\xff")), Error{});
+  EXPECT_EQ(refusal(FenceRequest{{"a/", FenceState::restoring, 7}}), auth::errors::fence_overlaps);
+  EXPECT_TRUE(audit(state));
+  EXPECT_EQ(refusal(fence_all(FenceState::none)), Error{});
+  EXPECT_FALSE(machine.store().state().has_fences) << "no floor is left";
+  EXPECT_EQ(refusal(copy), auth::errors::fence_lost);
+  EXPECT_EQ(refusal(put("a", "v")), Error{});
+}
+
+TEST_F(FenceTest, AMigrationClaimsAClusterThatInitLeftReadOnly) {
+  ASSERT_EQ(refusal(RoleRequest{.self = ClusterId(1), .timeline = 1, .nonce = 1}), Error{});
+  EXPECT_EQ(refusal(fence_all(FenceState::restoring)), errors::is_copying);
+  machine.append(put("a", "before"));
+  machine.append(fence_all(FenceState::restoring, true));
+  machine.append(put("a", "after"));
+  const auto results = machine.apply_all();
+  EXPECT_EQ(results.front().response.error(), errors::is_copying);
+  EXPECT_EQ(results.back().response.error(), auth::errors::import_read_only);
+  machine.open();
+  EXPECT_EQ(machine.store().state().role(), ClusterRole::primary);
+  EXPECT_TRUE(audit(state));
+  EXPECT_EQ(refusal(fence_all(FenceState::none)), Error{});
+  EXPECT_EQ(refusal(fence_all(FenceState::restoring, true)), errors::not_empty) << "it is late";
+  EXPECT_EQ(refusal(put("a", "v")), Error{});
+}
+
+TEST_F(FenceTest, AMigrationDoesNotClaimAStandbyThatHasAFollower) {
+  ASSERT_EQ(refusal(RoleRequest{.self = ClusterId(1), .timeline = 1, .nonce = 9, .unix_ms = 5}),
+            Error{});
+  EXPECT_EQ(refusal(fence_all(FenceState::restoring, true)), errors::not_empty);
+}
+
+TEST_F(FenceTest, OnlyAFenceOfEveryKeyNeedsFormat10) {
+  for (const Request& request :
+       std::vector<Request>{fence_all(FenceState::restoring), fence_all(FenceState::none),
+                            FencedTxnRequest{"", import_token, {{}, {{put("a", "v")}}, {}}}}) {
+    EXPECT_EQ(command_format_of(encode_request(request)), 10);
+    EXPECT_EQ(decode_request(encode_request(request)).value(), request);
+  }
+  const Request of_prefix = FenceRequest{{"a/", FenceState::restoring, import_token}};
+  EXPECT_EQ(command_format_of(encode_request(of_prefix)), 7);
 }
 
 TEST_F(FenceTest, APrefixThatIsNotEmptyIsRefusedAndNothingChanges) {
@@ -149,6 +210,8 @@ TEST_F(FenceTest, AMissingRowIsCorruption) {
 TEST_F(FenceTest, MalformedFencesAreRefusedBeforeTheLogAndInIt) {
   for (const FenceRequest& bad :
        std::vector<FenceRequest>{{{"", FenceState::restoring, 1}},
+                                 fence_all(FenceState::read_only),
+                                 {{"", FenceState::restoring, import_token, 0, 5}},
                                  {{"a", FenceState::restoring, 0}},
                                  {{"a", FenceState(9), 1}},
                                  {{"a", FenceState::none, 1}, INT64_MAX},

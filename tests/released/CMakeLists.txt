@@ -19,6 +19,8 @@ aspen_python_test(released_location_test LABEL interop EXTENDED NEEDS aspen-node
   SCRIPT location_test.py)
 aspen_python_test(released_replication_test LABEL interop EXTENDED TIMEOUT 600
   NEEDS aspen-node aspenctl SCRIPT replication_test.py)
+aspen_python_test(released_migration_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
+  SCRIPT migration_test.py)
 if(NOT ASPEN_SANITIZE)
   aspen_python_test(released_headers_test LABEL unit EXTENDED
     NEEDS ${ASPEN_LIBRARIES}

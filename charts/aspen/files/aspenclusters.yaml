@@ -1932,7 +1932,8 @@ spec:
                       type: object
                       description: >-
                         Migrates from a running etcd cluster. The operator copies all keys and leases and
-                        replicates changes until you set switch. status.etcd shows the progress.
+                        replicates changes until you set switch. The cluster is read-only until then, or
+                        until you remove this field. status.etcd shows the progress.
                       required: [endpoints]
                       properties:
                         endpoints:  # pod-permission
@@ -2863,6 +2864,9 @@ spec:
                       format: int64
                       minimum: 0
                       description: The etcd revision at the cutover.
+                    readOnly:
+                      type: boolean
+                      description: The cluster refuses clients' writes until the cutover.
                     message:
                       type: string
                       maxLength: 4096

@@ -25,12 +25,9 @@ constexpr const char* older_member_limits =
     "etcdserver: a member of an older release accepts at most 1.5 MiB and 128 operations in a "
     "request: upgrade all members first";
 constexpr const char* older_member =
-    "etcdserver: not capable: every member must run Aspen 0.4.0 or newer: finish the rolling "
-    "upgrade, and start or remove the members that are down";
-
-constexpr const char* member_before_0_5 =
-    "etcdserver: not capable: every member must run Aspen 0.5.0 or newer: finish the rolling "
-    "upgrade, and start or remove the members that are down";
+    "etcdserver: not capable: a member runs an older release: finish the rolling upgrade, and "
+    "start "
+    "or remove the members that are down";
 
 class CheckpointReader final : public SnapshotReader {
  public:
@@ -191,8 +188,7 @@ void ReplicaBackend::propose(const kv::Request& request, const RequestContext& c
   traits.format = kv::command_format_of(encoded.view());
   if (traits.format >= kv::command_format_large) {
     const char* advice =
-        traits.format > kv::command_format_standby ? member_before_0_5 : older_member;
-    if (traits.format == kv::command_format_large) advice = older_member_limits;
+        traits.format == kv::command_format_large ? older_member_limits : older_member;
     done = [advice, done = std::move(done)](Result<Reply<kv::Response>>&& reply) {
       if (!reply && reply.error() == kv::errors::not_capable)
         reply = fail(Code::failed_precondition, advice);

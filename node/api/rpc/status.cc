@@ -124,6 +124,8 @@ Reason reason_of(const Error& error) noexcept {
       {auth::errors::no_root_user, Reason::no_root_user},
       {auth::errors::prefix_read_only, Reason::prefix_read_only},
       {auth::errors::prefix_incomplete, Reason::prefix_read_only},
+      {auth::errors::import_read_only, Reason::prefix_read_only},
+      {auth::errors::bootstrap_read_only, Reason::prefix_read_only},
       {auth::errors::prefix_moved, Reason::prefix_moved},
       {auth::errors::prefix_not_empty, Reason::prefix_not_empty},
       {kv::errors::is_standby, Reason::not_primary},

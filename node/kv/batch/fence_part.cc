@@ -10,6 +10,8 @@
 #include "node/auth/errors.h"
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
+#include "node/kv/command_checks.h"
+#include "node/kv/errors.h"
 #include "node/kv/footprint.h"
 
 namespace aspen::kv {
@@ -29,6 +31,12 @@ Result<void> check_fences(const auth::Fences* fences, const Request& request,
 Result<FenceResponse> FencePart::set_fence(const FenceRequest& request) {
   const auth::Fence& wanted = request.fence;
   ASPEN_ASSERT(!keys_.changed());
+  // Init leaves a migration's target in the role `copying`, so that no write precedes its fence.
+  // Safety: a claim that arrives late must not close the cluster again.
+  const bool claims = claims_new_cluster(request);
+  const StandbyState untouched{ClusterRole::copying, 0, revision_initial, 0};
+  if (claims && (state_.standby != untouched || state_.revision != revision_initial))
+    return tl::unexpected(errors::not_empty);
   auth::Fences fences = fences_ == nullptr ? auth::Fences() : *fences_;
   const auth::Fence* present = fences.overlapping({wanted.prefix, {}});
   const bool resumes = present != nullptr && present->state == auth::Fence::State::restoring;
@@ -37,7 +45,7 @@ Result<FenceResponse> FencePart::set_fence(const FenceRequest& request) {
       std::max({state_.revision, request.revision_min, returns ? present->return_revision : 0});
   if (const auto set = fences.set(wanted, revision); !set) return tl::unexpected(set.error());
   if (request.require_empty && !resumes) {
-    const auto first = keys_.range({.key = wanted.prefix,
+    const auto first = keys_.range({.key = prefix_start(wanted.prefix),
                                     .range_end = prefix_end(wanted.prefix),
                                     .limit = 1,
                                     .keys_only = true});
@@ -49,23 +57,24 @@ Result<FenceResponse> FencePart::set_fence(const FenceRequest& request) {
     if (const auto kept = leases_.restart_leases_of(wanted.prefix); !kept)
       return tl::unexpected(kept.error());
   }
+  if (claims) state_.standby = StandbyState();
   state_.revision = revision;
   write_fences(std::move(fences));
   return FenceResponse{revision};
 }
 
-Result<bool> FencePart::has_fenced_key(LeaseId id, auth::Fence::State state) const {
-  if (fences_ == nullptr) return false;
+Result<const auth::Fence*> FencePart::fence_of_lease(LeaseId id, auth::Fence::State state) const {
+  if (fences_ == nullptr) return nullptr;
   const layout::RowRange range = layout::attached_rows(id);
   const auto rows = view_.iterator(range.lower, range.upper);
   for (const auth::Fence& fence : fences_->fences) {
     if (fence.state != state) continue;
     const std::string first = layout::attached_row(id, fence.prefix);
     rows->seek(first);
-    if (rows->valid() && rows->key().starts_with(first)) return true;
+    if (rows->valid() && rows->key().starts_with(first)) return &fence;
     if (const auto sound = rows->status(); !sound) return tl::unexpected(sound.error());
   }
-  return false;
+  return nullptr;
 }
 
 Result<bool> FencePart::has_moved(LeaseId id) const {
@@ -84,9 +93,9 @@ Result<bool> FencePart::has_moved(LeaseId id) const {
 
 Result<void> FencePart::check_revoke(LeaseId id) const {
   for (const auto state : {auth::Fence::State::restoring, auth::Fence::State::read_only}) {
-    const auto fenced = has_fenced_key(id, state);
-    if (!fenced) return tl::unexpected(fenced.error());
-    if (*fenced) return tl::unexpected(auth::errors::prefix_read_only);
+    const auto fence = fence_of_lease(id, state);
+    if (!fence) return tl::unexpected(fence.error());
+    if (*fence != nullptr) return tl::unexpected(auth::refusal_by(**fence));
   }
   return has_moved(id).and_then([](bool moved) {
     return moved ? tl::unexpected(auth::errors::prefix_moved) : Result<void>();

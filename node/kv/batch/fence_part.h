@@ -22,10 +22,12 @@ class FencePart : private BatchPart {
 
   [[nodiscard]] Result<FenceResponse> set_fence(const FenceRequest& request);
   // These three read the keys of the lease from the view, so their commands begin a batch.
-  [[nodiscard]] Result<bool> has_fenced_key(LeaseId id, auth::Fence::State state) const;
+  // A fence in this state that covers one of the keys, or null.
+  [[nodiscard]] Result<const auth::Fence*> fence_of_lease(LeaseId id,
+                                                          auth::Fence::State state) const;
   // Whether it has keys, and all lie in one prefix that has moved.
   [[nodiscard]] Result<bool> has_moved(LeaseId id) const;
-  // Possible errors: prefix_read_only, prefix_moved, io_error.
+  // Possible errors: those of auth::refusal_by(), io_error.
   [[nodiscard]] Result<void> check_revoke(LeaseId id) const;
   // Forgets the floors of prefixes that the store's own floor has reached.
   void prune_floors();

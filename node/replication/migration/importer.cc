@@ -5,6 +5,7 @@
 #include <functional>
 #include <utility>
 
+#include "node/auth/fences.h"
 #include "node/backup/cluster_calls.h"
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
@@ -42,15 +43,12 @@ class Importer {
         fence_there_{options.prefix, options.source_fence},
         fence_here_{options.prefix, options.fence.state, options.fence.token},
         meter_(options.meter),
-        moves_(options.fence.state != auth::Fence::State::none),
+        moves_(options.fence.state != auth::Fence::State::none && !auth::is_import(options.fence)),
         writes_(to, options.fence),
         leases_(from, to, options.prefix),
         revision_(options.copied_revision) {}
 
-  [[nodiscard]] Outcome<void> refuse_extra_keys();
-  // Safety: an etcd without any keys has more likely lost its disk than been emptied, and then the
-  // copy here is the last one.
-  [[nodiscard]] Outcome<void> refuse_empty_source();
+  [[nodiscard]] Outcome<CheckedImport> check(ExtraKeys extra_keys);
   // Safety: a source that was rolled back would roll the destination back too.
   // Waits for an answer.
   [[nodiscard]] Outcome<void> refuse_older_source(const std::stop_token& stop);
@@ -68,6 +66,10 @@ class Importer {
   // A pair that one side lacks is null.
   using Visitor =
       std::function<Outcome<void>(const mvccpb::KeyValue* there, const mvccpb::KeyValue* here)>;
+  [[nodiscard]] Outcome<void> refuse_extra_keys();
+  // Whether the walks, which have read a page, are of two clusters that may be copied.
+  [[nodiscard]] Outcome<void> check_sides(const client::RangeWalk& there,
+                                          const client::RangeWalk& here) const;
   // Returns the source's revision. Once a side has answered, its transient failures are retried.
   [[nodiscard]] Outcome<std::int64_t> compare(const Visitor& visit,
                                               const std::stop_token& stop = {});
@@ -97,6 +99,19 @@ class Importer {
   std::int64_t revision_;            // there: up to it all is copied
 };
 
+Outcome<void> Importer::check_sides(const client::RangeWalk& there,
+                                    const client::RangeWalk& here) const {
+  if (auto newer = check_age(there.revision()); !newer) return newer;
+  if (cluster_there_ != 0 && there.cluster() != cluster_there_) {
+    return tl::unexpected(refusal("the source endpoints now serve a different cluster"));
+  }
+  // Each change would be copied onto itself, and be a change.
+  if (there.cluster() == here.cluster()) {
+    return tl::unexpected(refusal("the source and the destination are the same cluster"));
+  }
+  return {};
+}
+
 Outcome<std::int64_t> Importer::compare(const Visitor& visit, const std::stop_token& stop) {
   const auto read = [this, &stop](client::RangeWalk& walk) {
     const bool answered = cluster_there_ != 0 || walk.revision() != 0;
@@ -109,16 +124,7 @@ Outcome<std::int64_t> Importer::compare(const Visitor& visit, const std::stop_to
     if (!theirs) return tl::unexpected(theirs.error());
     const auto ours = read(here);
     if (!ours) return tl::unexpected(ours.error());
-    if (const auto newer = check_age(there.revision()); !newer) {
-      return tl::unexpected(newer.error());
-    }
-    if (cluster_there_ != 0 && there.cluster() != cluster_there_) {
-      return tl::unexpected(refusal("the source endpoints now serve a different cluster"));
-    }
-    // Each change would be copied onto itself, and be a change.
-    if (there.cluster() == here.cluster()) {
-      return tl::unexpected(refusal("the source and the destination are the same cluster"));
-    }
+    if (const auto sound = check_sides(there, here); !sound) return tl::unexpected(sound.error());
     if (*theirs == nullptr && *ours == nullptr) break;
     int order = *theirs == nullptr ? 1 : -1;
     if (*theirs != nullptr && *ours != nullptr) order = (*theirs)->key().compare((*ours)->key());
@@ -163,14 +169,19 @@ Outcome<void> Importer::refuse_extra_keys() {
                                 ": use another --prefix, or pass --replace to delete them"));
 }
 
-Outcome<void> Importer::refuse_empty_source() {
+Outcome<CheckedImport> Importer::check(ExtraKeys extra_keys) {
   client::RangeWalk there = walk_prefix(from_, fence_there_);
   client::RangeWalk here = walk_prefix(to_, fence_here_);
   const auto theirs = there.now();
   if (!theirs) return tl::unexpected(theirs.error());
   const auto ours = here.now();
   if (!ours) return tl::unexpected(ours.error());
-  if (*theirs != nullptr || *ours == nullptr) return {};
+  const auto checked = [&] { return CheckedImport{there.cluster(), here.revision()}; };
+  if (*ours == nullptr) return check_sides(there, here).map(checked);
+  if (extra_keys == ExtraKeys::refuse) return refuse_extra_keys().map(checked);
+  if (*theirs != nullptr) return check_sides(there, here).map(checked);
+  // Safety: an etcd without any keys has more likely lost its disk than been emptied, and then the
+  // copy here is the last one.
   return tl::unexpected(
       refusal("the source has no keys in this range, but the destination has some, such as " +
               printable((*ours)->key()) +
@@ -337,14 +348,16 @@ ImportResult Importer::result() const {
 
 }  // namespace
 
+Outcome<CheckedImport> check_import(client::Client& from, client::Client& to,
+                                    const ImportOptions& options) {
+  return Importer(from, to, options).check(options.extra_keys);
+}
+
 Outcome<ImportResult> import_keys(client::Client& from, client::Client& to,
                                   const ImportOptions& options, const ImportControl& control) {
   Importer importer(from, to, options);
-  if (options.extra_keys == ExtraKeys::refuse) {
-    if (const auto none = importer.refuse_extra_keys(); !none) return tl::unexpected(none.error());
-  } else if (const auto some = importer.refuse_empty_source(); !some) {
-    return tl::unexpected(some.error());
-  }
+  if (const auto sound = importer.check(options.extra_keys); !sound)
+    return tl::unexpected(sound.error());
   const bool follows = options.mode == CopyMode::follow;
   const bool waits = control.early_cutover == ImportControl::EarlyCutover::waits;
   for (bool behind = true; behind;) {

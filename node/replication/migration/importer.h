@@ -1,5 +1,5 @@
 // Migration: makes a key range of one cluster equal to that of another, and keeps it so until
-// cutover. It uses only etcd's API, so it serves both directions between etcd and Aspen.
+// cutover. Without a fence it uses only etcd's API, so it serves both directions.
 //
 // It keeps no state of its own: each run compares both sides, so an interrupted run is resumed by
 // running it again. Thread: one; blocks. Bounds: a page of each side, and one batch of writes.
@@ -26,7 +26,7 @@ struct ImportOptions {
   // refused.
   std::int64_t copied_revision = 0;
   Meter meter{};
-  // Of a move between Aspen clusters: the fence of the prefix in the destination.
+  // The fence that the caller holds in the destination, if it does.
   auth::Fence fence{};
   auth::Fence::State source_fence = auth::Fence::State::none;
 };
@@ -53,6 +53,14 @@ struct ImportResult {
   std::uint64_t deleted = 0;
   std::uint64_t leases = 0;
 };
+
+struct CheckedImport {
+  std::uint64_t source_cluster = 0;
+  std::int64_t destination_revision = 0;
+};
+// The refusals with which import_keys() begins. It writes nothing.
+[[nodiscard]] Outcome<CheckedImport> check_import(client::Client& from, client::Client& to,
+                                                  const ImportOptions& options);
 
 [[nodiscard]] Outcome<ImportResult> import_keys(client::Client& from, client::Client& to,
                                                 const ImportOptions& options,

@@ -76,6 +76,10 @@ Outcome<void> PrefixFence::discard() {
   }
 }
 
+Outcome<std::int64_t> PrefixFence::begin_import() {
+  return send(auth::Fence::State::restoring, {});
+}
+
 Outcome<std::int64_t> PrefixFence::make_read_only() {
   return send(auth::Fence::State::read_only, {});
 }

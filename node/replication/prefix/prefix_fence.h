@@ -1,4 +1,5 @@
-// The fence of one key prefix in one cluster, as a restore or move holds it (node/auth/fences.h).
+// The fence of one key prefix in one cluster, as a restore, move or migration holds it
+// (node/auth/fences.h).
 //
 // Owner: the caller; the client outlives it. Thread: one; calls block, and retry for a minute.
 #pragma once
@@ -46,6 +47,7 @@ class PrefixFence {
   // Deletes the keys of an incomplete copy.
   [[nodiscard]] Outcome<void> discard();
   // All return the cluster's revision.
+  [[nodiscard]] Outcome<std::int64_t> begin_import();
   [[nodiscard]] Outcome<std::int64_t> make_read_only();
   [[nodiscard]] Outcome<std::int64_t> mark_moved(std::int64_t copied_revision,
                                                  std::int64_t return_revision);

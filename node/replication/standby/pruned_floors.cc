@@ -21,7 +21,7 @@ void keep_floors(kv::ReplicationBatch& batch, const auth::Fences& earlier) {
     if (pruned && floor.revision > batch.after) now->floors.push_back(floor);
   };
   for (const auth::Fence& each : earlier.fences) {
-    if (each.state == auth::Fence::State::restoring)
+    if (each.state == auth::Fence::State::restoring && !each.prefix.empty())
       keep({each.prefix, batch.source.compact_revision});
   }
   std::ranges::for_each(earlier.floors, keep);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/auth/codec.h"
+#include "node/auth/fences.h"
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
 #include "node/base/checksum.h"
@@ -211,6 +212,33 @@ ChangeResult GrpcNodeControl::change_role(const NodeTargets& targets,
     return change.kind == api::RoleChange::Kind::demote ? client.demote(demote, left)
                                                         : client.promote_standby(promote, left);
   });
+}
+
+TargetResult GrpcNodeControl::read_target(const NodeTargets& targets) {
+  const RoleResult role = read_role(targets);
+  if (!role) return tl::unexpected(role.error());
+  if (role->role == ClusterRole::copying) return api::MigrationTarget::awaiting;
+  if (role->role != ClusterRole::primary) return api::MigrationTarget::open;
+  bool closed = false;
+  const ChangeResult read = change(targets, [&closed](client::Client& client, Duration) {
+    auto list = client.fences();
+    if (!list) list.error().conclusion = Conclusion::unreachable;  // so: ask the next one
+    closed =
+        list && list->fences_size() == 1 && list->fences(0).token() == auth::operator_import_token;
+    return list;
+  });
+  if (!read) return tl::unexpected(read.error());
+  return closed ? api::MigrationTarget::closed : api::MigrationTarget::open;
+}
+
+ChangeResult GrpcNodeControl::change_target(const NodeTargets& targets, TargetChange change) {
+  aspen::v1::SetFenceRequest request;
+  request.mutable_fence()->set_token(auth::operator_import_token);
+  if (change != TargetChange::open)
+    request.mutable_fence()->set_state(aspen::v1::FENCE_STATE_RESTORING);
+  request.set_require_empty(change == TargetChange::claim);
+  return this->change(
+      targets, [&request](client::Client& client, Duration) { return client.set_fence(request); });
 }
 
 }  // namespace aspen::adapter::nodes

@@ -53,6 +53,9 @@ class GrpcNodeControl final : public NodeControl {
   [[nodiscard]] RoleResult read_role(const NodeTargets& targets) override;
   [[nodiscard]] ChangeResult change_role(const NodeTargets& targets,
                                          const api::RoleChange& change) override;
+  [[nodiscard]] TargetResult read_target(const NodeTargets& targets) override;
+  [[nodiscard]] ChangeResult change_target(const NodeTargets& targets,
+                                           TargetChange change) override;
 
   [[nodiscard]] std::size_t connections() const;
 

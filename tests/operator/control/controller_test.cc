@@ -60,6 +60,8 @@ class SilentNodes final : public NodeControl {
   ChangeResult change_auth(const NodeTargets&, const auth::Change&) override { return {}; }
   RoleResult read_role(const NodeTargets&) override { return {}; }
   ChangeResult change_role(const NodeTargets&, const api::RoleChange&) override { return {}; }
+  TargetResult read_target(const NodeTargets&) override { return {}; }
+  ChangeResult change_target(const NodeTargets&, TargetChange) override { return {}; }
 };
 
 // One operator's process at the server that it shares with others; its writes are counted.

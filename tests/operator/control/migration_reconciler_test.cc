@@ -27,6 +27,28 @@ class MigrationReconcilerTest : public testing::Test {
     world_.form(1);
     ask(wish);
   }
+  // The members report a version that can fence every key.
+  void upgrade() {
+    for (auto& [endpoint, report] : world_.nodes.reports) report.version = "0.6.0";
+    Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+    status["version"] = "0.6.0";
+    set_status(status);
+  }
+  // A new cluster of such members, until its Job runs.
+  void begin_fenced() {
+    ask(wish);
+    ASSERT_EQ(reconcile(), "Pending");
+    world_.form(1, {{"bootstrap", {{"etcd", wish}}}});
+    ASSERT_EQ(world_.nodes.initial_roles, std::vector{ClusterRole::copying});
+    world_.nodes.target = api::MigrationTarget::awaiting;
+    upgrade();
+    for (int i = 0; i < 2; ++i) ASSERT_EQ(reconcile(), "Pending");
+    ASSERT_EQ(world_.nodes.changes, std::vector<std::string>{"claim"});
+    for (int i = 0; i < 2; ++i) ASSERT_EQ(reconcile(), "Copying");
+    ASSERT_TRUE(has(job().dump(), "--managed"));
+    ASSERT_TRUE(world_.cluster().takeover.read_only);
+  }
+  [[nodiscard]] bool closed() const { return world_.nodes.target == api::MigrationTarget::closed; }
   [[nodiscard]] Json job() const {
     return world_.kube.get(resources::jobs, {"blue", "c-takeover"});
   }
@@ -93,6 +115,75 @@ TEST_F(MigrationReconcilerTest, IsLedFromTheWishToTheSwitch) {
   world_.kube.forget_calls();
   EXPECT_EQ(reconcile(), "Switched");
   EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
+}
+
+TEST_F(MigrationReconcilerTest, TheClusterOpensAfterTheJobAndBeforeTheStatusSaysSo) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  play_job({{"ready", 1}});
+  Json switches = wish;
+  switches["switch"] = true;
+  ask(switches);
+  EXPECT_EQ(reconcile(), "Switching");
+  play_job({{"conditions", {{{"type", "Complete"}, {"status", "True"}}}}});
+  world_.nodes.answer = tl::unexpected(ChangeFailure{{}, "no leader"});
+  EXPECT_EQ(reconcile(), "Switching");
+  EXPECT_TRUE(has(world_.cluster().takeover.message, "no leader"));
+  EXPECT_GT(result_.again, Duration());
+  EXPECT_TRUE(closed());
+  world_.nodes.answer = {};
+  EXPECT_EQ(reconcile(), "Switched");
+  EXPECT_FALSE(closed());
+  EXPECT_FALSE(world_.cluster().takeover.read_only);
+}
+
+TEST_F(MigrationReconcilerTest, RemovingTheWishOpensTheCluster) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  world_.ask_for(1, Json::object());
+  EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_FALSE(closed());
+}
+
+TEST_F(MigrationReconcilerTest, RemovingTheWishRightAfterInitOpensTheCluster) {
+  ask(wish);
+  EXPECT_EQ(reconcile(), "Pending");
+  world_.form(1);
+  world_.nodes.target = api::MigrationTarget::awaiting;
+  upgrade();
+  EXPECT_EQ(reconcile(), "Pending");
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_EQ(world_.nodes.changes, (std::vector<std::string>{"claim", "open"}));
+}
+
+TEST_F(MigrationReconcilerTest, AClusterThatWasOpenedIsNeverWrittenOverAgain) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  world_.nodes.target = api::MigrationTarget::open;
+  world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_FALSE(closed());
+  EXPECT_TRUE(job().is_null());
+}
+
+TEST_F(MigrationReconcilerTest, TheFenceResumesAMigrationThatLostItsStatusAndJob) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  status.erase("etcd");
+  set_status(status);
+  world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(has(job().dump(), "--managed"));
+}
+
+TEST_F(MigrationReconcilerTest, OldMembersAreFencedOnceTheyAreUpgraded) {
+  ask(wish);
+  EXPECT_EQ(reconcile(), "Pending");
+  form();
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(has(job().dump(), "--allow-writes"));
+  upgrade();
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_EQ(world_.nodes.changes, std::vector<std::string>{"close"});
+  EXPECT_TRUE(has(job().dump(), "--managed"));
 }
 
 TEST_F(MigrationReconcilerTest, AClusterThatHasDataIsNotWrittenOver) {

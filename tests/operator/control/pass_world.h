@@ -209,7 +209,14 @@ class ToldNodes final : public NodeControl {
     }
     return take(demotes ? "demote" : change.token.empty() ? "failover" : "promote", targets);
   }
+  TargetResult read_target(const NodeTargets&) override { return target; }
+  ChangeResult change_target(const NodeTargets& targets, TargetChange change) override {
+    const bool opens = change == TargetChange::open;
+    if (answer) target = opens ? api::MigrationTarget::open : api::MigrationTarget::closed;
+    return take(opens ? "open" : change == TargetChange::claim ? "claim" : "close", targets);
+  }
 
+  api::MigrationTarget target = api::MigrationTarget::open;
   api::RoleReport role;
   std::vector<ClusterRole> initial_roles;  // of each Init
   bool delays = false;                     // reports arrive when the test calls `delayed`

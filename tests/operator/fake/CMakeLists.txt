@@ -11,6 +11,8 @@ aspen_python_test(operator_snapshot_test LABEL interop EXTENDED
   NEEDS aspen-node aspenctl aspen-operator SCRIPT snapshot_test.py)
 aspen_python_test(operator_auth_test LABEL interop EXTENDED TIMEOUT 300
   NEEDS aspen-node aspenctl aspen-operator SCRIPT auth_test.py)
+aspen_python_test(operator_migration_test LABEL interop EXTENDED TIMEOUT 300
+  NEEDS aspen-node aspenctl aspen-operator SCRIPT migration_test.py)
 aspen_python_test(operator_rest_test LABEL interop EXTENDED TIMEOUT 180
   NEEDS aspen-node aspenctl aspen-operator SCRIPT rest_test.py)
 # They mostly wait for rolling restarts, so each release is a test, and they run in parallel.

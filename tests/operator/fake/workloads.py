@@ -456,6 +456,7 @@ class Workloads:
                  "persistentvolumeclaims", "poddisruptionbudgets")
         lists = {plural: self.objects.list(plural)[0] for plural in kinds}
         alive = {item["metadata"]["uid"] for items in lists.values() for item in items}
+        alive |= {job["metadata"]["uid"] for job in self.objects.list("jobs")[0]}
         for plural, items in lists.items():
             for item in items:
                 owners = item["metadata"].get("ownerReferences", [])

@@ -115,6 +115,7 @@ def live(cluster, folder, etcd):
     writer = Writer(etcd)
     _, took = wait("it follows", lambda: phase(cluster) == "Following", 240)
     say(f"{KEYS} keys are copied {took:.1f} s after the cluster was ready")
+    check(cluster.resource()["status"]["etcd"].get("readOnly"), "read-only until the cutover")
     cluster.patch({"bootstrap": {"etcd": {"switch": True}}})
     wait("it has switched", lambda: phase(cluster) == "Switched", 120)
     switched_at = time.monotonic()

@@ -29,6 +29,7 @@ Errands::Errands(std::uint64_t seed) : dice_(Prng(seed)) {
   cluster_.status.members = {member};
   cluster_.spec.backup = api::BackupWish{"* * * * *", 3, {{}, "volume", ""}};
   if (dice_.percent(70)) cluster_.spec.etcd = api::TakeoverWish{{"etcd:2379"}, ""};
+  cluster_.status.version = dice_.percent(70) ? "0.6.0" : "0.5.0";
   past_.push_back(cluster_);
 }
 
@@ -75,7 +76,12 @@ void Errands::tick() {
     counts_.failures += fails ? 1U : 0U;
   }
   if (import_ && import_->ends != 0 && now_ >= import_->ends) import_->succeeded = true;
-  const bool runs = import_ && !import_->succeeded && !import_->suspended;
+  const bool open = target_ == api::MigrationTarget::open;
+  // Members that can refuse writes get one from a client as soon as they accept it.
+  if (open && cluster_.status.version == "0.6.0" && !cluster_.status.cluster_id.empty())
+    others_write_ = true;
+  const bool runs =
+      import_ && !import_->succeeded && !import_->suspended && !(import_->managed && open);
   if (runs && others_write_) violated("an import runs over what others write");
 }
 
@@ -122,6 +128,8 @@ void Errands::pass() {
     for (const char* const type : {"Initialized", "Available"}) {
       cluster_.status.conditions.push_back({type, api::Truth::yes, "x", "", 0, 0});
     }
+    if (seen.spec.etcd && !is_over(seen.takeover) && seen.status.version == "0.6.0")
+      target_ = api::MigrationTarget::awaiting;
     // It was made for itself: people use it from now on.
     others_write_ = cluster_.takeover.phase == api::TakeoverPhase::none;
   }
@@ -196,7 +204,8 @@ void Errands::look_after_takeover(const api::Cluster& seen) {
     job->over = import_->over;
     job->runs = !import_->suspended && !import_->succeeded;
   }
-  const TakeoverPlan plan = plan_takeover(seen, job);
+  const TakeoverPlan plan = plan_takeover(
+      seen, job, {}, seen.status.may_serve() ? target_ : api::MigrationTarget::unknown);
   if (plan.step == TakeoverStep::say_switch && !seen.spec.etcd->switches) {
     violated("it switches unasked");
   }
@@ -206,8 +215,11 @@ void Errands::look_after_takeover(const api::Cluster& seen) {
   const std::uint64_t version = import_ && !changed ? import_->version : 0;
   if (step != TakeoverStep::nothing) {
     // What is not answered is a failure, and ends the round.
-    if (!arrives([this, step, version] { take(step, version); })) return;
-    take(step, version);
+    const auto request = [this, step, version, read_only = seen.takeover.read_only] {
+      take(step, version, read_only);
+    };
+    if (!arrives(request)) return;
+    request();
   }
   if (plan.record == seen.takeover || (rough_ && dice_.percent(10))) return;
   if (seen.resource_version != cluster_.resource_version) return;  // a conflict
@@ -218,9 +230,16 @@ void Errands::look_after_takeover(const api::Cluster& seen) {
   cluster_.takeover = plan.record;
 }
 
-void Errands::take(TakeoverStep step, std::uint64_t version) {
+void Errands::take(TakeoverStep step, std::uint64_t version, bool read_only) {
+  using enum api::MigrationTarget;
+  if (step == TakeoverStep::close_target || step == TakeoverStep::open_target) {
+    const bool closes = step == TakeoverStep::close_target;
+    if (target_ == (closes ? awaiting : closed)) target_ = closes ? closed : open;
+    return;
+  }
   if (step == TakeoverStep::make_job && !import_) {  // otherwise the name is taken
     import_ = Import();
+    import_->managed = read_only;
     import_->version = ++last_uid_;
     import_->wish = cluster_.spec.etcd ? cluster_.spec.etcd->endpoints.front() : "gone";
   }
@@ -254,7 +273,8 @@ bool Errands::done() const {
   });
   const bool taken_over =
       cluster_.takeover.phase == api::TakeoverPhase::none || is_over(cluster_.takeover);
-  return ended && taken_over && cluster_.backups.succeeded_at != 0;
+  return ended && taken_over && target_ == api::MigrationTarget::open &&
+         cluster_.backups.succeeded_at != 0;
 }
 
 std::string Errands::run() {

@@ -47,6 +47,7 @@ class Errands {
     bool succeeded = false;
     bool suspended = true;
     bool over = false;
+    bool managed = false;  // it can write only behind the fence
     std::uint64_t version = 0;
     std::string wish{};
   };
@@ -58,7 +59,7 @@ class Errands {
   void look_after_takeover(const api::Cluster& seen);
   void take(const BackupStep& step);
   // `version`: of the Job as it was seen.
-  void take(TakeoverStep step, std::uint64_t version);
+  void take(TakeoverStep step, std::uint64_t version, bool read_only);
   // The cluster as the operator sees it.
   [[nodiscard]] const api::Cluster& cached();
   // False: the request is lost, or arrives later.
@@ -80,6 +81,7 @@ class Errands {
   std::vector<api::Backup> backups_;
   std::map<std::string, Job> jobs_;
   std::optional<Import> import_;
+  api::MigrationTarget target_ = api::MigrationTarget::open;
   // Somebody else writes here: an import would delete it.
   bool others_write_ = false;
   struct Late {

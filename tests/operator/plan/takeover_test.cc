@@ -52,6 +52,14 @@ TEST_F(TakeoverTest, APendingMigrationDoesNotAdoptDisksThatHaveData) {
   EXPECT_EQ(plan_takeover(facts_.cluster, {}, {true}).record.phase, api::TakeoverPhase::none);
 }
 
+TEST_F(TakeoverTest, MembersThatCannotRefuseWritesAreNotCreated) {
+  facts_.cluster.takeover.phase = api::TakeoverPhase::pending;
+  facts_.cluster.spec.version = "0.5.0";
+  const Plan plan = plan::plan(facts_);
+  EXPECT_EQ(name_of(plan.step), "Nothing");
+  EXPECT_EQ(plan.status.condition("Degraded")->reason, "MigrationRefused");
+}
+
 // A pod that waits for its word for ever, or ends without it, would lose writes.
 TEST_F(TakeoverTest, ThePodFindsItsWordWhereItLooks) {
   const std::string job = takeover_job(facts_.cluster, {"aspen/node", "1.0.0"}).dump();
