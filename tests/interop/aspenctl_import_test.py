@@ -13,9 +13,11 @@ from unittest import mock
 
 import aspenctl
 import etcdctl
-from aspenctl import Running, ask, expect, run
+from aspenctl import Running, ask, expect, follow_into, run
 from auth_client import enable_auth
 from cluster import Cluster, EtcdCluster
+from sites import demote, follow, promote, wait_caught_up
+from standby_location_test import wait_archived, wait_backups
 from verdict import must, run_cases, run_main, told
 
 KEYS = 700  # several pages and transactions
@@ -307,6 +309,32 @@ def an_aborted_mirror_changes_nothing_more(*_):
         expect(content(target)[0]["value"], "client", "the acknowledged write")
 
 
+def backups_and_standbys_have_the_fence(*_):
+    with Cluster.formed(1) as source, Cluster.formed(1) as target, Cluster.formed(1) as standby:
+        place = os.path.join(target.dir, "backups")
+        ask(source.endpoints(), "put", "a", "1")
+        with follow_into(target.endpoints(), place) as archiver, \
+                follow(standby, target) as follower:
+            wait_backups(archiver, place, 1)
+            with following(source, "mirror", "--to", target.endpoints()) as mirror:
+                wait_caught_up(follower, standby, target)
+                fenced = ask(target.endpoints(), "get", "a")["kvs"][0]["mod_revision"]
+                ask(source.endpoints(), "put", "b", "1")
+                ask(target.endpoints(), "compact", str(fenced))
+                expect(mirror.end(signal.SIGINT), 0, mirror.errors())
+            opened = ask(target.endpoints(), "put", "c", "1")["revision"]
+            wait_caught_up(follower, standby, target)
+            wait_archived(archiver, target)
+            promote(standby, demote(target))
+        ask(standby.endpoints(), "put", "d", "1")
+        for revision, status in ((fenced, 1), (opened, 0)):
+            with Cluster(1) as copy:
+                must(copy.aspenctl("backup", "restore", place, "--revision", str(revision),
+                                   *copy.restore_flags(0)))
+                copy.start_ready(0)
+                told(run(copy.endpoints(), "put", "e", "1"), status)
+
+
 def only_root_can_fence(etcd, _):
     ask(etcd.endpoints(), "put", "shop/a", "1")
     with Cluster.formed(1, flags=["--bcrypt-cost", "4"]) as aspen:
@@ -331,7 +359,8 @@ def main():
                    a_copy_outlives_an_etcd_that_lost_its_disk,
                    a_copy_outlives_an_etcd_that_was_put_back, a_move_at_a_word,
                    a_lease_outlives_a_dead_importer_and_ends_after_the_cutover,
-                   an_aborted_mirror_changes_nothing_more, only_root_can_fence), etcd, aspen)
+                   an_aborted_mirror_changes_nothing_more, backups_and_standbys_have_the_fence,
+                   only_root_can_fence), etcd, aspen)
     for scope in ((), ("--prefix", "shop/")):
         run_cases((the_destination_is_read_only_until_the_cutover,), *scope)
 

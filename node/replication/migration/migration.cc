@@ -55,7 +55,7 @@ Outcome<void> refuse_other_fences(const FenceList& list, const std::string& pref
 // Returns the destination's revision.
 Outcome<std::int64_t> set_import_fence(client::Client& to, const std::string& prefix,
                                        std::uint64_t token) {
-  const auto set = PrefixFence(to, prefix, token).begin_import();
+  auto set = PrefixFence(to, prefix, token).begin_import();
   if (set || !prefix.empty()) return set;
   // A member of 0.5.0 takes the empty prefix for a missing key.
   const bool old = set.error().status == ::grpc::StatusCode::INVALID_ARGUMENT;

@@ -28,11 +28,11 @@ def aspenctl(endpoint, *arguments):
 class Migration:
     """A cluster that migrates. Its waits play the Job controller and the kubelet of the import."""
 
-    def __init__(self, world, name, etcd, **spec):
+    def __init__(self, world, name, etcd, replicas=1, **spec):
         self.world, self.name, self.job = world, name, f"{name}-takeover"
         self.folder = pathlib.Path(world.folder, self.job)
         self.process, self.owner = None, None
-        world.make(name, 1, bootstrap={"etcd": {"endpoints": [etcd.client[0]]}}, **spec)
+        world.make(name, replicas, bootstrap={"etcd": {"endpoints": [etcd.client[0]]}}, **spec)
         wait("the certificate", lambda: world.objects.find("secrets", SPACE, f"{name}-client-tls"))
         self.flags = world.credentials(name, f"{self.job}/tls")
         (self.folder / "word").mkdir()
@@ -115,7 +115,7 @@ def cut_over(migration, etcd):
 
 
 def read_only_from_the_first_moment(world, etcd):
-    migration = Migration(world, "shop", etcd, auth={"serviceAccounts": False})
+    migration = Migration(world, "shop", etcd, 3, auth={"serviceAccounts": False})
     stop = threading.Event()
     statuses = []
 
