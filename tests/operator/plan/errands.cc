@@ -128,10 +128,12 @@ void Errands::pass() {
     for (const char* const type : {"Initialized", "Available"}) {
       cluster_.status.conditions.push_back({type, api::Truth::yes, "x", "", 0, 0});
     }
-    if (seen.spec.etcd && !is_over(seen.takeover) && seen.status.version == "0.6.0")
-      target_ = api::MigrationTarget::awaiting;
+    // Init comes after the operator has seen the id, and so all that was written before it.
+    const bool closed =
+        cluster_.spec.etcd && !is_over(cluster_.takeover) && cluster_.status.version == "0.6.0";
+    if (closed) target_ = api::MigrationTarget::awaiting;
     // It was made for itself: people use it from now on.
-    others_write_ = cluster_.takeover.phase == api::TakeoverPhase::none;
+    others_write_ = !closed && cluster_.takeover.phase == api::TakeoverPhase::none;
   }
   look_after_backups(seen);
   look_after_takeover(seen);
