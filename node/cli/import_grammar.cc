@@ -72,7 +72,7 @@ void add_mirror_command(CLI::App& app, Parsed& parsed) {
   add_other_cluster(*mirror, parsed, "to", "the destination");
   mirror->add_option("--prefix", parsed.import.prefix, "copy only the keys with this prefix");
   mirror->add_flag("--replace", parsed.replaces,
-                   "delete destination keys that this cluster does not have");
+                   "delete or overwrite destination keys that differ from this cluster's");
   const auto flags = std::make_shared<DestinationFlags>();
   add_allow_writes(*mirror, *flags);
   mirror->callback([&parsed, flags] {
@@ -145,7 +145,8 @@ void add_import_command(CLI::App& app, Parsed& parsed) {
                                   "that uses the file rejects an etcd at an older revision");
   for (CLI::Option* each : {fence, until, equal, copied}) each->needs(follow);
   etcd->add_option("--report", parsed.report_file, "also write the result to this file, as JSON");
-  etcd->add_flag("--replace", parsed.replaces, "delete destination keys that etcd does not have");
+  etcd->add_flag("--replace", parsed.replaces,
+                 "delete or overwrite destination keys that differ from etcd's");
   const auto flags = std::make_shared<DestinationFlags>();
   auto* allow_writes = add_allow_writes(*etcd, *flags);
   etcd->add_flag("--managed", flags->managed,

@@ -73,6 +73,12 @@ def own_keys_stay_unless_told(etcd, aspen):
     expect(import_etcd(etcd, aspen, "--prefix", "app/n").returncode, 0, "another range")
     expect(import_etcd(etcd, aspen, "--replace").returncode, 0, "--replace")
     equal(etcd, aspen)
+    ask(aspen.endpoints(), "put", "app/new", "changed after the cutover")
+    before = content(aspen)
+    told(import_etcd(etcd, aspen), 1, "app/new", "--replace")
+    expect(content(aspen), before, "after a second run")
+    expect(import_etcd(etcd, aspen, "--replace").returncode, 0, "--replace")
+    equal(etcd, aspen)
 
 
 def the_way_back(etcd, aspen):

@@ -158,15 +158,17 @@ Outcome<void> Importer::refuse_extra_keys() {
   std::uint64_t own = 0;
   std::string first;
   const auto visit = [&](const auto* there, const auto* here) -> Outcome<void> {
-    if (there == nullptr && own++ == 0) first = here->key();
+    const bool would_lose = here != nullptr && (there == nullptr || differ(*there, *here));
+    if (would_lose && own++ == 0) first = here->key();
     return {};
   };
   const auto compared = compare(metered("comparing", visit));
   if (!compared) return tl::unexpected(compared.error());
   if (own == 0) return {};
-  return tl::unexpected(refusal("the destination has " + std::to_string(own) +
-                                " keys that the source does not have, such as " + printable(first) +
-                                ": use another --prefix, or pass --replace to delete them"));
+  return tl::unexpected(
+      refusal("the destination has " + std::to_string(own) +
+              " keys that the source lacks or has with another value, such as " + printable(first) +
+              ": use another --prefix, or pass --replace to delete or overwrite them"));
 }
 
 Outcome<CheckedImport> Importer::check(ExtraKeys extra_keys) {

@@ -14,7 +14,7 @@
 
 namespace aspen::replication {
 
-// What happens to keys that only the destination has.
+// What happens to keys that only the destination has, or has with another value or lease.
 enum class ExtraKeys { refuse, remove };
 enum class CopyMode { once, follow };
 
