@@ -17,7 +17,7 @@ ClientPort::ClientPort(const Options& options, const Parts& parts)
           {options.version, options.answers_bytes_max, options.reflection, options.client_memory},
           {parts.pipeline, parts.clock, parts.telemetry, parts.actors, parts.certificates,
            parts.peer_certificates, [this] { server_->drain_connections(drain_delay); }, parts.disk,
-           parts.pages, parts.diagnostics}) {}
+           parts.pages, parts.diagnostics, parts.links}) {}
 
 Result<std::unique_ptr<ClientPort>> ClientPort::start(const Options& options, const Parts& parts) {
   auto port = std::make_unique<ClientPort>(options, parts);

@@ -47,6 +47,7 @@ class ClientPort {
     const net::http::PageSources* pages = nullptr;
     std::function<DiskSpace()> disk = {};
     services::Diagnostics* diagnostics = nullptr;
+    std::function<std::vector<PeerLink>()> links = {};
   };
 
   // Possible errors: those of net::http::Server::open().

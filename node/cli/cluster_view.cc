@@ -165,6 +165,34 @@ std::string leader_of(const Cluster& cluster) {
   return newest == nullptr ? "" : newest->leader().name();
 }
 
+// Adds the record of a member's link to `peer`, and returns its description.
+std::string add_link(const aspen::v1::StateResponse& state, const aspen::v1::Member& peer,
+                     Records& links) {
+  const auto& up = state.links().up();
+  const auto link = std::ranges::find(up, peer.node_id(), &aspen::v1::PeerLink::node_id);
+  const char* missing = state.has_links() ? "down" : "unknown";
+  std::string transport = link == up.end() ? missing : link->transport();
+  links.list.push_back({{"peer", peer.name()}, {"transport", transport}});
+  if (link == up.end()) return transport;
+  links.list.back().emplace_back("encrypted", link->encrypted());
+  return transport + (link->encrypted() ? " (encrypted)" : " (plaintext)");
+}
+
+// The summary names the peers only if their links differ.
+Records links_of(const aspen::v1::StateResponse& state) {
+  Records links;
+  std::set<std::string> kinds;
+  for (const auto& peer : state.members()) {
+    if (peer.node_id() == state.node_id()) continue;
+    const std::string kind = add_link(state, peer, links);
+    kinds.insert(kind);
+    if (!links.summary.empty()) links.summary += ", ";
+    links.summary += (peer.name().empty() ? to_hex(peer.node_id()) : peer.name()) + ": " + kind;
+  }
+  if (kinds.size() <= 1) links.summary = kinds.empty() ? "-" : *kinds.begin();
+  return links;
+}
+
 std::vector<Cell> cells_of(const Row& row) {
   const Answer* answer = row.answer;
   const bool reachable = answer != nullptr && answer->state.has_value();
@@ -178,6 +206,7 @@ std::vector<Cell> cells_of(const Row& row) {
           std::uint64_t{measured ? answer->metrics->applied().index() : 0},
           std::int64_t{reachable && answer->status ? answer->status->dbsize() : 0},
           reachable,
+          reachable ? links_of(*answer->state) : Records{"-"},
           row.condition};
 }
 
@@ -187,8 +216,9 @@ Report report_of(const Cluster& cluster, std::vector<Row> rows) {
   report.facts.emplace_back("cluster_id", to_hex(cluster.id));
   report.facts.emplace_back("leader", leader_of(cluster));
   report.list = "members";
-  report.columns = {"name",         "node_id",       "endpoint",      "role",      "term",
-                    "commit_index", "applied_index", "db_size_bytes", "reachable", "condition"};
+  report.columns = {"name",      "node_id",      "endpoint",      "role",
+                    "term",      "commit_index", "applied_index", "db_size_bytes",
+                    "reachable", "links",        "condition"};
   for (const Row& row : rows) report.rows.push_back(cells_of(row));
   return report;
 }

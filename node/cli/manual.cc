@@ -21,7 +21,8 @@ constexpr auto pages = std::to_array<Page>({
     {"cluster status", "aspenctl --endpoints 10.0.0.1:2379 cluster status",
      "cluster_id, leader (a name, empty if none is known), members[]: name, node_id,\n"
      "endpoint, role (leader, follower, candidate, learner, -), term, commit_index,\n"
-     "applied_index, db_size_bytes, reachable, condition;\n"
+     "applied_index, db_size_bytes, reachable, condition, links[]: peer, transport (tcp,\n"
+     "tls, quic, custom, down, unknown), encrypted (absent if down or unknown);\n"
      "other_clusters[]: the same keys for each other cluster among the endpoints"},
     {"cluster transfer-leader", "aspenctl cluster transfer-leader n2",
      "leader (a name), node_id, term"},

@@ -16,6 +16,17 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+Json json_of(const Records& records) {
+  Json list = Json::array();
+  for (const Records::Record& record : records.list) {
+    Json& item = list.emplace_back(Json::object());
+    for (const auto& field : record) {
+      std::visit([&](const auto& value) { item[field.first] = value; }, field.second);
+    }
+  }
+  return list;
+}
+
 void add(Json& object, const std::string& key, const Cell& cell) {
   if (const auto* bytes = std::get_if<Bytes>(&cell); bytes != nullptr) {
     if (is_valid_utf8(bytes->text)) {
@@ -30,6 +41,8 @@ void add(Json& object, const std::string& key, const Cell& cell) {
         using T = std::decay_t<decltype(value)>;
         if constexpr (std::is_same_v<T, Size>) {
           object[key] = value.bytes;
+        } else if constexpr (std::is_same_v<T, Records>) {
+          object[key] = json_of(value);
         } else if constexpr (!std::is_same_v<T, Bytes> && !std::is_same_v<T, Absent>) {
           object[key] = value;
         }
@@ -118,6 +131,8 @@ std::string text_of(const Cell& cell) {
           return observability::readable(value.text);
         } else if constexpr (std::is_same_v<T, Size>) {
           return size_text(value.bytes);
+        } else if constexpr (std::is_same_v<T, Records>) {
+          return observability::readable(value.summary);
         } else if constexpr (std::is_same_v<T, Absent>) {
           return "";
         } else if constexpr (std::is_same_v<T, bool>) {

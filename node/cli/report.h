@@ -22,8 +22,15 @@ struct Size {
 // Empty in a table, left out of JSON.
 struct Absent {};
 
+// A list of objects in JSON, and a summary of them in a table.
+struct Records {
+  using Record = std::vector<std::pair<std::string, std::variant<std::string, bool>>>;
+  std::string summary;
+  std::vector<Record> list{};
+};
+
 using Cell = std::variant<std::string, std::uint64_t, std::int64_t, bool, Bytes,
-                          std::vector<std::string>, Size, Absent>;
+                          std::vector<std::string>, Size, Absent, Records>;
 using Facts = std::vector<std::pair<std::string, Cell>>;
 
 struct Report {

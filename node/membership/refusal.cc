@@ -23,7 +23,8 @@ Error error_of(Objection objection) noexcept {
     case Objection::not_reached:
       return {Code::unavailable,
               "the new member's peer address is unreachable, so nothing was changed: start the "
-              "node, or correct the address"};
+              "node, correct the address, or check that --peer-transport matches and, for quic, "
+              "that UDP is not blocked"};
     case Objection::self:
       return {Code::invalid_argument,
               "the new member's peer address belongs to an existing member, the node that handled "

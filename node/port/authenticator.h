@@ -14,6 +14,12 @@ namespace aspen {
 
 using Digest = std::array<std::uint8_t, 32>;
 
+// Empty, or only white space and zero bytes. HMAC pads a key with zeros, so a secret of zero bytes
+// is the empty one.
+[[nodiscard]] inline bool is_blank_secret(std::string_view secret) noexcept {
+  return secret.find_first_not_of(std::string_view(" \t\n\v\f\r\0", 7)) == std::string_view::npos;
+}
+
 class Authenticator {
  public:
   virtual ~Authenticator() = default;
@@ -24,7 +30,7 @@ class Authenticator {
   [[nodiscard]] virtual std::optional<Digest> former_mac(std::string_view) const { return {}; }
   // Takes the same time whatever the digests hold.
   [[nodiscard]] virtual bool equal(const Digest& a, const Digest& b) const = 0;
-  // False if the secret is empty.
+  // False if the secret is blank.
   [[nodiscard]] virtual bool secret() const = 0;
 };
 

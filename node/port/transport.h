@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
@@ -19,6 +20,8 @@
 namespace aspen {
 
 class Stream;
+
+enum class StreamKind : std::uint8_t { custom, tcp, tls, quic };
 
 // What a stream that encrypts and proves knows about its other side. It lives as long as the
 // stream.
@@ -68,6 +71,9 @@ class Stream {
   // Null if the stream proves nothing about its other side, or has not done so yet: it has before
   // the first byte is read or taken.
   [[nodiscard]] virtual const StreamIdentity* identity() const { return nullptr; }
+
+  // What carries the bytes; final once the first byte is read or taken.
+  [[nodiscard]] virtual StreamKind kind() const { return StreamKind::custom; }
 };
 
 class ListenerSink {

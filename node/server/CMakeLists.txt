@@ -6,7 +6,7 @@ add_library(aspen_node_peers STATIC cluster_peers.cc bootstrap_plan.cc)
 target_compile_options(aspen_node_peers PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_node_peers PUBLIC aspen_links aspen_crypto aspen_replica)
 
-add_library(aspen_node_health STATIC health_board.cc disk_gauge.cc)
+add_library(aspen_node_health STATIC health_board.cc disk_gauge.cc link_board.cc)
 target_compile_options(aspen_node_health PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_node_health PUBLIC aspen_base aspen_port)
 

@@ -298,7 +298,9 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   if (identity.started) incidents.record(Incident::restart, {});
   if (!identity.started) memory.members = identity.bootstrap;
   if (listed_at) memory.candidacy = candidacy_of(config.initial_cluster);
+  memory.links_handler = [this](std::vector<PeerLink> ready) { link_board.set(std::move(ready)); };
   cluster::NodeServerOptions server_options;
+  server_options.unanswered_hint = unanswered_hint();
   server_options.format = replica::announced_format;
   server_options.listen_address = listeners.peer.empty() ? "" : listeners.peer.front();
   const auto spawned_links = system->spawn<cluster::NodeServer>(
@@ -444,7 +446,8 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   Result<std::unique_ptr<api::ClientPort>> served = api::ClientPort::start(
       options, {*requests, clock, telemetry, client_certificates.get(), &log, actors.get(),
                 peer_certificates.get(), client_admission.get(), &pages,
-                [this] { return disk.measure(clock.now()); }, &diagnostics->for_services()});
+                [this] { return disk.measure(clock.now()); }, &diagnostics->for_services(),
+                [this] { return link_board.get(); }});
   if (!served) {
     const std::uint64_t at = served.error().detail;
     const char* control = config.control_dir ? "--control-dir " : "--data-dir ";

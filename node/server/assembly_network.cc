@@ -118,7 +118,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_transport() {
     dial_transport = std::move(*tls);
   }
   links = tls_transport != nullptr ? tls_transport.get() : static_cast<Transport*>(transport.get());
-  if (config.peer_transport == config::PeerTransport::quic) {
+  if (config.peer_transport != config::PeerTransport::tcp) {
     if (auto failed = open_quic()) return failed;
   }
   if (auto failed = try_listeners()) return failed;
@@ -161,6 +161,21 @@ std::unique_ptr<StartFailure> Assembly::Parts::try_listeners() const {
   return nullptr;
 }
 
+// With certificates, TCP is as safe as QUIC.
+bool Assembly::Parts::quic_only() const {
+  return config.peer_transport == config::PeerTransport::quic && !config.peer_tls.on();
+}
+
+std::string Assembly::Parts::unanswered_hint() const {
+  if (quic_only()) {
+    return "; if it is running, check that UDP is not blocked, and that it does not use "
+           "--peer-transport tcp: switch by way of quic-or-tcp";
+  }
+  if (config.peer_transport != config::PeerTransport::tcp || config.peer_tls.on()) return {};
+  return "; if it is running, check that it does not use --peer-transport quic: switch by way of "
+         "quic-or-tcp";
+}
+
 std::unique_ptr<StartFailure> Assembly::Parts::open_quic() {
 #ifdef ASPEN_WITHOUT_QUIC
   return std::make_unique<StartFailure>(
@@ -184,6 +199,10 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_quic() {
       net::quic::QuicTransport::create({transport->events(), *node_key, peer_certificates.get()});
   if (!quic) return failure("--peer-tls-cert " + config.peer_tls.cert, quic.error());
   quic_transport = std::move(*quic);
+  if (quic_only()) {
+    links = quic_transport.get();
+    return nullptr;
+  }
   dual_transport =
       std::make_unique<net::quic::DualTransport>(transport->events(), *quic_transport, *links);
   links = dual_transport.get();

@@ -36,6 +36,7 @@
 #include "node/server/diagnostics_parts.h"
 #include "node/server/disk_gauge.h"
 #include "node/server/health_board.h"
+#include "node/server/link_board.h"
 #include "node/server/memory_trimmer.h"
 #include "node/server/multi_listen_transport.h"
 #include "node/server/permission_migration.h"
@@ -70,6 +71,8 @@ struct Assembly::Parts {
   [[nodiscard]] std::unique_ptr<StartFailure> start_security();
   [[nodiscard]] std::unique_ptr<StartFailure> open_transport();
   [[nodiscard]] std::unique_ptr<StartFailure> open_quic();
+  [[nodiscard]] bool quic_only() const;
+  [[nodiscard]] std::string unanswered_hint() const;
   [[nodiscard]] std::unique_ptr<StartFailure> try_listeners() const;
   [[nodiscard]] std::unique_ptr<StartFailure> plan_bootstrap();
   [[nodiscard]] std::unique_ptr<StartFailure> spawn_actors();
@@ -106,6 +109,7 @@ struct Assembly::Parts {
   platform::PrometheusTelemetry telemetry;
   observability::IncidentLog incidents{clock, telemetry, log};
   LockedHealthBoard health;
+  LinkBoard link_board{telemetry};
   WaitingReason waiting;
   PermissionMigration permission_migration;
   const std::shared_ptr<auth::PolicyBoard> policy = std::make_shared<auth::PolicyBoard>();

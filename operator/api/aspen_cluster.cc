@@ -76,8 +76,10 @@ std::optional<Complaint> read_enums(const Json& spec, Spec& out) {
   }
   if (transport == "quic") {
     out.peer_transport = PeerTransport::quic;
+  } else if (transport == "quic-or-tcp") {
+    out.peer_transport = PeerTransport::quic_or_tcp;
   } else if (!transport.empty() && transport != "tcp") {
-    return "spec.peerTransport: '" + transport + "' is not one of tcp, quic";
+    return "spec.peerTransport: '" + transport + "' is not one of tcp, quic, quic-or-tcp";
   }
   if (affinity == "Required") {
     out.placement.anti_affinity = AntiAffinity::required;

@@ -39,7 +39,7 @@ inline constexpr std::int64_t replace_after_max = 7 * 86'400;
 enum class Retention : std::uint8_t { remove, retain };  // "Delete", "Retain"
 enum class TlsMode : std::uint8_t { managed, disabled };
 enum class AntiAffinity : std::uint8_t { preferred, required };
-enum class PeerTransport : std::uint8_t { tcp, quic };  // as --peer-transport writes them
+enum class PeerTransport : std::uint8_t { tcp, quic, quic_or_tcp };  // as --peer-transport
 
 // A volume for the log alone, so that its syncs wait for nobody else's writes.
 struct LogVolume {

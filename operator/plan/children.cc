@@ -36,7 +36,7 @@ Json service(const api::Cluster& cluster, const char* suffix, Json spec) {
 Json peer_service(const api::Cluster& cluster) {
   Json ports = {port_of("client", client_port), port_of("peer", peer_port),
                 port_of("http", http_port)};
-  if (cluster.spec.peer_transport == api::PeerTransport::quic) {
+  if (cluster.spec.peer_transport != api::PeerTransport::tcp) {
     ports.push_back(port_of("peer-quic", peer_port, "UDP"));
   }
   ASPEN_ASSERT(ports.is_array() && ports.size() >= 3);

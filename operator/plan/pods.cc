@@ -61,7 +61,14 @@ void auth_settings(std::string& text, const api::Cluster& cluster) {
   line(text, "oidc-audience", token_audience(cluster));
 }
 
-std::string config_file(const api::Cluster& cluster) {
+// Empty for the default, so that no pod restarts for it. Before 0.6, quic meant quic-or-tcp.
+const char* peer_transport(const api::Spec& spec, const Defaults& defaults) {
+  if (spec.peer_transport == api::PeerTransport::tcp) return "";
+  const bool older = is_before(spec.version.empty() ? defaults.version : spec.version, "0.6.0");
+  return spec.peer_transport == api::PeerTransport::quic || older ? "quic" : "quic-or-tcp";
+}
+
+std::string config_file(const api::Cluster& cluster, const Defaults& defaults) {
   const api::Spec& spec = cluster.spec;
   std::string text;
   ASPEN_ASSERT(spec.settings.log_level.find('"') == std::string::npos);
@@ -81,8 +88,7 @@ std::string config_file(const api::Cluster& cluster) {
   if (!spec.settings.audit_level.empty()) line(text, "audit-log", "-");
   line(text, "audit-level", spec.settings.audit_level);
   line(text, "log-format", "json");
-  // Left out where it says nothing new: no pod restarts for it.
-  if (spec.peer_transport == api::PeerTransport::quic) line(text, "peer-transport", "quic");
+  line(text, "peer-transport", peer_transport(spec, defaults));
   if (spec.tls == api::TlsMode::disabled) return text;
   for (const char* port : {"client", "peer"}) {
     const std::string key = std::string(port) + "-tls-";
@@ -127,7 +133,7 @@ Json ports(const api::Spec& spec) {
   Json list = {{{"name", "client"}, {"containerPort", client_port}, {"protocol", "TCP"}},
                {{"name", "peer"}, {"containerPort", peer_port}, {"protocol", "TCP"}},
                {{"name", "http"}, {"containerPort", http_port}, {"protocol", "TCP"}}};
-  if (spec.peer_transport == api::PeerTransport::quic) {
+  if (spec.peer_transport != api::PeerTransport::tcp) {
     list.push_back({{"name", "peer-quic"}, {"containerPort", peer_port}, {"protocol", "UDP"}});
   }
   ASPEN_ASSERT(list.is_array() && list.size() >= 3);
@@ -324,7 +330,7 @@ Json labels_of(const api::Cluster& cluster) {
 }
 
 PodDesign render_pods(const api::Cluster& cluster, const Defaults& defaults) {
-  PodDesign design{Json::object(), config_file(cluster), {}};
+  PodDesign design{Json::object(), config_file(cluster, defaults), {}};
   design.pod = {{"metadata", pod_metadata(cluster, design.config)},
                 {"spec", pod_spec(cluster, defaults)}};
   ASPEN_ASSERT(!design.config.empty());

@@ -32,7 +32,7 @@ std::optional<Release> release_of(const std::string& version) {
 }  // namespace
 
 bool is_before(const std::string& version, const std::string& release) {
-  const auto first = release_of(version);
+  const auto first = release_of(version.starts_with('v') ? version.substr(1) : version);
   const auto last = release_of(release);
   return first && last &&
          std::pair(first->major, first->minor) < std::pair(last->major, last->minor);

@@ -69,6 +69,30 @@ TEST(ClusterView, EachClusterHasItsTable) {
   EXPECT_NE(table.find("2 different clusters"), std::string::npos) << table;
 }
 
+TEST(ClusterView, ShowsTheTransportAndEncryptionOfEachLink) {
+  std::vector<Answer> answers;
+  for (const std::uint64_t id : {1U, 2U, 3U}) answers.push_back(answer(7, id, 1, {1, 2, 3}));
+  const auto link = [&answers](std::size_t from, std::uint64_t to, const std::string& transport) {
+    aspen::v1::PeerLink& up = *answers[from].state->mutable_links()->add_up();
+    up.set_node_id(to);
+    up.set_transport(transport);
+    up.set_encrypted(transport != "tcp");
+  };
+  link(0, 2, "quic");
+  link(0, 3, "tcp");
+  link(1, 1, "quic");
+  const Json members = shown(answers)["members"];
+  EXPECT_EQ(members[0]["links"], Json::parse(R"([
+      {"peer": "n2", "transport": "quic", "encrypted": true},
+      {"peer": "n3", "transport": "tcp", "encrypted": false}])"));
+  EXPECT_EQ(members[1]["links"][1], Json::parse(R"({"peer": "n3", "transport": "down"})"));
+  EXPECT_EQ(members[2]["links"][0], Json::parse(R"({"peer": "n1", "transport": "unknown"})"));
+  const std::string table = render(describe_clusters(answers), Format::table);
+  for (const char* cell : {"  n2: quic (encrypted), n3: tcp (plaintext)  ", "  unknown  "}) {
+    EXPECT_NE(table.find(cell), std::string::npos) << table;
+  }
+}
+
 TEST(ClusterView, AMemberWaitsForItsSnapshotUntilItReportsProgress) {
   std::vector<Answer> answers{answer(7, 1, 1, {1, 2}), answer(7, 2, 1, {1, 2})};
   aspen::v1::MetricsResponse metrics;

@@ -22,6 +22,9 @@ if(TARGET aspen-node)
 
   aspen_python_test(failover_test LABEL interop NEEDS aspen-node aspenctl)
   aspen_python_test(quickstart_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+  if(ASPEN_QUIC)
+    aspen_python_test(peer_encryption_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+  endif()
   aspen_python_test(tutorial_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
   aspen_python_test(install_test LABEL interop EXTENDED
     NEEDS aspen-node aspen-etcd aspenctl aspen-operator

@@ -14,7 +14,7 @@ namespace {
 
 using std::chrono::seconds;
 
-enum class Speaks { tcp, mutual_tls, quic, quic_with_certificates };
+enum class Speaks { tcp, mutual_tls, quic, quic_with_certificates, quic_or_tcp };
 
 std::string name_of(Speaks speaks) {
   switch (speaks) {
@@ -26,6 +26,8 @@ std::string name_of(Speaks speaks) {
       return "Quic";
     case Speaks::quic_with_certificates:
       return "QuicWithCertificates";
+    case Speaks::quic_or_tcp:
+      return "QuicOrTcp";
   }
   return "";
 }
@@ -38,6 +40,7 @@ class Linked {
     if (speaks == Speaks::quic || speaks == Speaks::quic_with_certificates) {
       flags.emplace_back("--peer-transport=quic");
     }
+    if (speaks == Speaks::quic_or_tcp) flags.emplace_back("--peer-transport=quic-or-tcp");
     if (speaks == Speaks::mutual_tls || speaks == Speaks::quic_with_certificates) {
       support::add_tls_flags(flags, "peer", certificates(node));
     }
@@ -162,15 +165,16 @@ TEST(PeerTransportQuic, AClusterGoesFromTcpToQuicAndBackNodeByNode) {
   Linked linked;
   TestCluster& cluster = linked.cluster;
   ASSERT_NO_FATAL_FAILURE(linked.start(Speaks::tcp));
-  for (const Speaks next : {Speaks::quic, Speaks::tcp}) {
+  for (const Speaks next : {Speaks::quic_or_tcp, Speaks::quic, Speaks::quic_or_tcp, Speaks::tcp}) {
     for (std::size_t node = 0; node < TestCluster::node_count; ++node) {
       EXPECT_EQ(cluster.terminate(node), 0);
       linked.start_node(node, next);
-      ASSERT_NO_FATAL_FAILURE(linked.write(fmt::format("{} {}", name_of(next), node)));
+      ASSERT_NO_FATAL_FAILURE(
+          linked.write(fmt::format("{} {}", name_of(next), linked.written.size())));
       ASSERT_NO_FATAL_FAILURE(linked.expect_whole());
     }
     const std::size_t datagrams = linked.network.datagrams();
-    EXPECT_TRUE(next == Speaks::tcp ||
+    EXPECT_TRUE(next != Speaks::quic ||
                 eventually([&] { return linked.network.datagrams() > datagrams; }));
   }
 }

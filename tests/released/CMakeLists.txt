@@ -21,6 +21,10 @@ aspen_python_test(released_replication_test LABEL interop EXTENDED TIMEOUT 600
   NEEDS aspen-node aspenctl SCRIPT replication_test.py)
 aspen_python_test(released_migration_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT migration_test.py)
+if(ASPEN_QUIC)
+  aspen_python_test(released_quic_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl
+    SCRIPT quic_test.py)
+endif()
 if(NOT ASPEN_SANITIZE)
   aspen_python_test(released_headers_test LABEL unit EXTENDED
     NEEDS ${ASPEN_LIBRARIES}

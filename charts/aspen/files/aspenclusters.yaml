@@ -168,6 +168,15 @@ spec:
                 - rule: "!has(self.standby) || !has(self.version) || !self.version.matches('^v?0[.][0-3][.]')"
                   message: standby needs version 0.4.0 or later
                   fieldPath: .standby
+                - rule: >-
+                    !has(self.tls) || self.tls.mode != 'Disabled' ||
+                    !((has(oldSelf.peerTransport) ? oldSelf.peerTransport : 'tcp') + ' ' +
+                    (has(self.peerTransport) ? self.peerTransport : 'tcp') in ['tcp quic', 'quic tcp'])
+                  message: >-
+                    with tls.mode Disabled, members on tcp and on quic cannot connect: set peerTransport to
+                    quic-or-tcp, wait until the rolling restart has finished, then set the new transport
+                  fieldPath: .peerTransport
+                  reason: FieldValueForbidden
                 - rule: has(self.auth) || !has(oldSelf.auth) || !oldSelf.auth.enabled
                   message: set auth.enabled to false before you remove auth
                   fieldPath: .auth
@@ -1718,10 +1727,11 @@ spec:
                           message: the annotation prefix aspen.io/ is reserved for the operator
                 peerTransport:
                   type: string
-                  enum: [tcp, quic]
+                  enum: [tcp, quic, quic-or-tcp]
                   description: >-
-                    Transport for peer connections. With quic the members also use UDP port 2380, which
-                    network policies must allow. Defaults to tcp. Changing it starts a rolling restart.
+                    Transport for peer connections. QUIC uses UDP port 2380, which network policies must
+                    allow. Defaults to tcp. Changing it starts a rolling restart. With tls.mode Disabled,
+                    quic-or-tcp is the required step between tcp and quic.
                 clusterDomain:
                   type: string
                   minLength: 1

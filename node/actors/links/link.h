@@ -93,6 +93,8 @@ class Link final : public StreamSink {
   [[nodiscard]] const PeerId& peer() const noexcept;
   // The newest format that both ends understand. Precondition: as peer().
   [[nodiscard]] std::uint8_t format() const noexcept { return handshake_.format(); }
+  // Precondition: not gone.
+  [[nodiscard]] const Stream& stream() const noexcept { return stream_.below(); }
   [[nodiscard]] const LinkFigures& figures() const noexcept { return figures_; }
   [[nodiscard]] std::size_t queued_bytes() const noexcept { return frames_.queue.size_bytes(); }
 

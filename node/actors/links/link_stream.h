@@ -41,7 +41,8 @@ class LinkStream {
   // Both outlive it.
   LinkStream(std::unique_ptr<Stream> stream, StreamSink& sink, Framing& framing, Instant now);
 
-  // Precondition of all three: it was not closed.
+  // Precondition of all four: it was not closed.
+  [[nodiscard]] const Stream& below() const noexcept { return *stream_; }
   [[nodiscard]] Result<Framing::Filled> fill(Instant now);
   [[nodiscard]] Result<std::size_t> flush(Instant now);
   void close() noexcept;

@@ -31,6 +31,12 @@ PeerTable::How how_closed(const Link& link, const Refusal& why) {
   return refused ? PeerTable::How::refused : PeerTable::How::failed;
 }
 
+// Nothing listens at the address, or no byte came from it in time.
+bool dial_unanswered(const Link& link, const Refusal& why) {
+  if (link.role() != LinkRole::dialler || link.figures().bytes_in > 0) return false;
+  return why.error == LinkError::timed_out || how_closed(link, why) == PeerTable::How::refused;
+}
+
 }  // namespace
 
 // ---- streams
@@ -310,6 +316,10 @@ void NodeServer::after_handshake(Link& link) {
   }
   link.set_proven();
   if (link.use() == LinkUse::member) welcome(link);
+  // The node has restarted since it was dialled last, and now takes only those that list it.
+  if (link.member.value != 0 && !may_dial(link.member)) {
+    return drop_link(link, routine_end(LinkError::duplicate));
+  }
   NodeEvent event;
   event.kind = NodeEvent::Kind::authenticated;
   event.peer = link.peer();
@@ -326,7 +336,7 @@ void NodeServer::after_handshake(Link& link) {
 void NodeServer::welcome(const Link& link) {
   const OpenMembership& open = deps_.memory.open;
   if (open.welcome == nullptr) return;
-  open.welcome(link.peer(), link.handshake().peer()->name);
+  open.welcome(link.peer(), link.handshake().peer()->name, link.brought);
   if (peers_.find(link.peer().id) == nullptr) take_members(open.members());
 }
 
@@ -382,7 +392,9 @@ void NodeServer::make_ready(Link& link) {
                  {{"peer", link.member},
                   {"name", peer->member.name},
                   {"address", link.address()},
+                  {"transport", transport_name(link.stream().kind())},
                   {"epoch", peer->epoch}});
+  publish_links();
   NodeEvent event{NodeEvent::Kind::ready, link.peer(), peer->epoch, link.address(), {}, {}};
   event.format = link.format();
   emit(std::move(event));
@@ -399,7 +411,11 @@ Link* NodeServer::find_link(LinkNumber number) noexcept {
 // Drops a link for a reason that people should hear of.
 void NodeServer::refuse_link(Link& link, const Refusal& why) {
   // A ready link that is lost is told about by drop_link().
-  if (link.phase() != Link::Phase::ready) report(why, link.member);
+  if (link.phase() != Link::Phase::ready) {
+    Refusal told = why;
+    if (!told.text.empty() && dial_unanswered(link, why)) told.text += options_.unanswered_hint;
+    report(told, link.member);
+  }
   drop_link(link, why);
 }
 
@@ -425,6 +441,7 @@ void NodeServer::drop_link(Link& link, const Refusal& why) {
     peer->figures.add(link.figures());
     peers_.on_closed(link.member, link.number(), how_closed(link, why), now_);
     if (was_ready) {
+      publish_links();
       if (!why.text.empty()) peer->last_error = why.text;
       deps_.log.warn(component, "lost the connection to a member",
                      {{"peer", link.member}, {"name", peer->member.name}, {"why", why.text}});

@@ -23,6 +23,7 @@
 #include "node/base/ids.h"
 #include "node/base/membership.h"
 #include "node/base/time.h"
+#include "node/port/peer_link.h"
 #include "node/port/transport.h"
 
 namespace aspen::cluster {
@@ -199,8 +200,11 @@ using NodeRef = actor::Ref<NodeProtocol>;
 struct OpenMembership {
   // As it is now.
   std::function<Config()> members;
-  // A node has proved itself. It is among the members then, unless there is no room for it.
-  std::function<void(const PeerId& peer, const std::string& name)> welcome;
+  // A node has proved itself, on a stream of the transport or one that the program `brought`. It is
+  // among the members then, unless there is no room for it.
+  std::function<void(const PeerId& peer, const std::string& name, bool brought)> welcome;
+  // Knowing a member's address is no permission to dial it.
+  std::function<bool(NodeId member)> may_dial;
 };
 
 // What a NodeServer must still know after a restart. Owner: the assembly; after the start only the
@@ -220,6 +224,8 @@ struct NodeMemory {
   AssignHandler assign_handler;
   UnsentHandler unsent_handler;  // may be empty
   std::vector<NodeSubscriber> subscribers;
+  // Given all ready links whenever they change. May be empty.
+  std::function<void(std::vector<PeerLink>)> links_handler;
 };
 
 }  // namespace aspen::cluster

@@ -32,6 +32,7 @@ Result<void> NodeServer::pre_start(Ctx& context) noexcept {
   if (deps_.memory.open.members) deps_.memory.members = deps_.memory.open.members();
   static_cast<void>(peers_.set_members(deps_.memory.members, deps_.memory.identity.self.id, now_));
   name_metrics(deps_.memory.members);
+  publish_links();
   tick_ = context.every(options_.tick_interval, Tick{});
   dial_members();
   tell_self();
@@ -138,6 +139,19 @@ void NodeServer::take_members(Config config) {
   deps_.memory.members = std::move(config);
   static_cast<void>(peers_.set_members(deps_.memory.members, self, now_));
   name_metrics(deps_.memory.members);
+  publish_links();
+}
+
+void NodeServer::publish_links() {
+  if (!deps_.memory.links_handler) return;
+  std::vector<PeerLink> ready;
+  for (const auto& [id, peer] : peers_.all()) {
+    const Link* link = peer.current.has_value() ? find_link(*peer.current) : nullptr;
+    if (link == nullptr || link->phase() != Link::Phase::ready) continue;
+    const Stream& stream = link->stream();
+    ready.push_back({id, peer.member.name, stream.kind(), stream.identity() != nullptr});
+  }
+  deps_.memory.links_handler(std::move(ready));
 }
 
 void NodeServer::name_metrics(const Config& members) {
@@ -314,9 +328,14 @@ void NodeServer::report_down_members() {
   }
 }
 
+bool NodeServer::may_dial(NodeId member) const {
+  return !deps_.memory.open.may_dial || deps_.memory.open.may_dial(member);
+}
+
 void NodeServer::dial_members() {
   if (deps_.memory.identity.cluster.value == 0) return;
   for (const NodeId id : peers_.due(now_)) {
+    if (!may_dial(id)) continue;
     Peer* peer = peers_.find(id);
     ASPEN_ASSERT(peer != nullptr);
     const Result<LinkNumber> link = dial({peer->member.peer_address, wire::LinkUse::member, id});

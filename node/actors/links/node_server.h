@@ -45,6 +45,8 @@ struct NodeServerOptions {
   // exceeds backoff.min + tick_interval, within which a live member dials this node: so a firewall
   // that rejects connections in one direction does not make the member look down.
   Duration down_after = std::chrono::milliseconds(125);
+  // Added to the report of a dial that nobody answered: what to check with this transport.
+  std::string unanswered_hint = {};
 };
 
 // All outlive the actor.
@@ -130,8 +132,10 @@ class NodeServer final : public actor::Actor<NodeServer, NodeProtocol>,
   void check_link(Link& link);
   // Dials members without a link whose time has come.
   void dial_members();
+  [[nodiscard]] bool may_dial(NodeId member) const;
   // Tells the subscribers of members whose process seems to have exited.
   void report_down_members();
+  void publish_links();
   // Ends probes and assignments whose deadline has passed.
   void check_requests();
   // Tells the subscribers.

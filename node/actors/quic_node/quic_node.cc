@@ -6,8 +6,10 @@
 #include <vector>
 
 #include "node/base/limits.h"
+#include "node/net/quic/dual_transport.h"
 #include "node/net/quic/node_key.h"
 #include "node/net/quic/quic_transport.h"
+#include "node/net/tls/tls_transport.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/written_file.h"
 
@@ -42,16 +44,28 @@ class OwningQuicTransport final : public Transport {
     auto quic = quic::QuicTransport::create({events, key_, certificates_.get()});
     if (!quic) return tl::unexpected<Error>(quic.error());
     quic_ = std::move(*quic);
+    links_ = quic_.get();
     return take_pins(node.peers);
+  }
+  // Precondition: open.
+  Result<void> add_fallback(tcp::TcpTransport& tcp) {
+    if (certificates_ != nullptr) {
+      auto tls = tls::TlsTransport::create(tcp, *certificates_);
+      if (!tls) return tl::unexpected<Error>(tls.error());
+      tls_ = std::move(*tls);
+    }
+    dual_ = std::make_unique<quic::DualTransport>(tcp.events(), *quic_, tls_ ? *tls_ : tcp);
+    links_ = dual_.get();
+    return {};
   }
 
   Result<std::unique_ptr<Listener>> listen(const std::string& address,
                                            ListenerSink& sink) override {
-    return quic_->listen(address, sink);
+    return links_->listen(address, sink);
   }
   Result<std::unique_ptr<Stream>> connect(const std::string& address) override {
     const auto pinned = pinned_.find(address);
-    return quic_->connect(pinned == pinned_.end() ? address : pinned->second);
+    return pinned == pinned_.end() ? links_->connect(address) : quic_->connect(pinned->second);
   }
 
  private:
@@ -74,6 +88,9 @@ class OwningQuicTransport final : public Transport {
   const quic::NodeKey key_;
   std::unique_ptr<CertificateSource> certificates_;
   std::unique_ptr<quic::QuicTransport> quic_;
+  std::unique_ptr<Transport> tls_;
+  std::unique_ptr<Transport> dual_;
+  Transport* links_ = nullptr;                 // quic_, or dual_ over it
   std::map<std::string, std::string> pinned_;  // "host:port" to "key@host:port"
 };
 
@@ -89,8 +106,8 @@ TransportOption quic_transport(QuicIdentity identity) {
         identity.key_file.empty() ? new_key() : read_key(identity.key_file);
     if (!key) return tl::unexpected<Error>(key.error());
     auto transport = std::make_unique<OwningQuicTransport>(*key);
-    const Result<void> opened =
-        transport->open(tcp.events(), certified ? &identity.tls : nullptr, node);
+    Result<void> opened = transport->open(tcp.events(), certified ? &identity.tls : nullptr, node);
+    if (opened && identity.tcp_fallback) opened = transport->add_fallback(tcp);
     if (!opened) return tl::unexpected<Error>(opened.error());
     return transport;
   };

@@ -17,6 +17,9 @@ struct QuicIdentity {
   // As `openssl genpkey -algorithm ed25519` writes it. Empty: a new key at each start.
   std::string key_file = {};
   TlsFiles tls = {};  // instead of a key
+  // For a rolling change of transport: also accept TCP, and dial it if QUIC gets no answer within a
+  // second. It is plaintext without `tls`. A pinned peer is dialled by QUIC alone.
+  bool tcp_fallback = false;
 };
 
 [[nodiscard]] TransportOption quic_transport(QuicIdentity identity = {});

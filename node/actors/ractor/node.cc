@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/actors/links/loopback.h"
 #include "node/base/assert.h"
+#include "node/port/authenticator.h"
 
 namespace aspen::ractor {
 
@@ -31,9 +33,15 @@ Result<void> check_options(const NodeOptions& options) {
   if (!is_name(options.name) || !is_name(options.host)) {
     return fail(Code::invalid_argument, "a ractor node needs a name and a host");
   }
-  if (options.cookie.empty()) {
+  if (is_blank_secret(options.cookie)) {
     return fail(Code::invalid_argument,
                 "a ractor node needs the same non-empty cookie as its peers");
+  }
+  if (options.cookie.size() < cookie_bytes_good && !options.allow_short_cookie &&
+      !cluster::stays_on_loopback(options.listen_address, options.peers)) {
+    return fail(Code::invalid_argument,
+                "the cookie is short enough to guess: use at least 16 random bytes, or set "
+                "allow_short_cookie");
   }
   if (options.peers.size() > peers_max) {
     return fail(Code::invalid_argument, "too many ractor peers (limit 64)", options.peers.size());
@@ -70,9 +78,6 @@ Result<void> Node::pre_start(Ctx& context) noexcept {
     if (done) done = expose(exposed, context);
   }
   if (!done) return done;
-  if (options_.cookie.size() < cookie_bytes_good) {
-    deps_.log.warn(component, "the cookie is short enough to guess; use at least 16 random bytes");
-  }
   for (const std::string& address : options_.peers) {
     dials_[address] = {Backoff(options_.backoff), now_};
   }

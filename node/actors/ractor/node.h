@@ -57,6 +57,7 @@ struct NodeOptions {
   Duration ping_interval = std::chrono::seconds(1);
   Duration silence_max = std::chrono::seconds(10);
   BackoffOptions backoff = {std::chrono::milliseconds(100), std::chrono::seconds(5)};
+  bool allow_short_cookie = false;  // of fewer than 16 bytes, beyond loopback
 };
 
 // Possible errors: invalid_argument.

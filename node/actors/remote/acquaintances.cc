@@ -17,6 +17,9 @@ constexpr Duration try_interval = std::chrono::seconds(5);
 constexpr Duration try_time = std::chrono::seconds(3);
 // A pulse only grows by one; a larger one would leave nothing to answer it with.
 constexpr std::uint64_t pulse_max = UINT64_MAX / 2;
+// The last two bytes of a direct node's incarnation. All other incarnations are odd.
+constexpr std::uint64_t direct_marker = 0xd1ec;
+constexpr std::uint64_t direct_mask = 0xffff;
 
 bool later(const Acquaintance& a, const Acquaintance& b) noexcept {
   return std::tie(a.pulse, a.incarnation, a.doubted) > std::tie(b.pulse, b.incarnation, b.doubted);
@@ -42,6 +45,16 @@ Mark mark_of(const Acquaintance& node, std::uint64_t list) noexcept {
 NodeId node_id_of(const std::string& address) noexcept {
   const std::uint64_t mark = checksum64(address);
   return NodeId(mark == 0 ? 1 : mark);
+}
+
+Incarnation with_meeting(Incarnation random, Meeting meeting) noexcept {
+  const bool direct = meeting == Meeting::direct;
+  random.low = direct ? (random.low & ~direct_mask) | direct_marker : random.low | 1U;
+  return random;
+}
+
+Meeting meeting_of(const Incarnation& incarnation) noexcept {
+  return (incarnation.low & direct_mask) == direct_marker ? Meeting::direct : Meeting::transitive;
 }
 
 Acquaintances::Acquaintances(Acquaintance self, const std::vector<std::string>& contacts,
@@ -80,6 +93,12 @@ void Acquaintances::change() noexcept {
   // One too many: nobody is near until the circle is drawn.
   for (auto& [id, known] : known_) known.near = false;
   moved_ = true;
+}
+
+void Acquaintances::count_confined() noexcept {
+  const auto count = static_cast<std::size_t>(
+      std::ranges::count_if(known_, [](const auto& entry) { return entry.second.confined(); }));
+  if (std::exchange(confined_count_, count) != count) change();
 }
 
 // ---- what is heard of others
@@ -134,6 +153,11 @@ const Acquaintance& Acquaintances::account_of(NodeId id) const {
   return known->second.node;
 }
 
+void Acquaintances::vouch_for(NodeId id) {
+  const auto known = known_.find(id);
+  if (known != known_.end() && std::exchange(known->second.stream_only, false)) count_confined();
+}
+
 void Acquaintances::start_anew(Known& known, const Incarnation& incarnation) {
   ASPEN_ASSERT(known.node.incarnation != incarnation);
   gone_.push_back({known.peer(), Gone::Why::started_anew, known.given_up || known.unreachable});
@@ -170,9 +194,19 @@ void Acquaintances::welcome(const PeerId& peer, const std::string& name, Instant
   known.needed_until = std::max(known.needed_until, now + idle_link_max);
 }
 
+void Acquaintances::admit(const PeerId& peer, const std::string& name, bool brought, Instant now) {
+  const bool stranger = !known_.contains(peer.id);
+  welcome(peer, name, now);
+  const auto known = known_.find(peer.id);
+  if (known == known_.end()) return;
+  if (!brought) vouch_for(peer.id);
+  if (brought && stranger) known->second.stream_only = true;
+  if (known->second.confined()) count_confined();
+}
+
 void Acquaintances::find_at(const PeerId& peer, const Acquaintance& node, Instant now) {
   ASPEN_ASSERT(valid_address(node.address));
-  welcome(peer, node.name, now);
+  admit(peer, node.name, false, now);
   const auto known = known_.find(peer.id);
   if (known == known_.end()) return;
   // Who is linked has said itself at which address it is reached.
@@ -251,12 +285,13 @@ bool Acquaintances::missed(const Known& known, Instant now, Duration silence_max
 
 std::vector<Acquaintance> Acquaintances::review(Instant now, Duration silence_max) {
   std::vector<Acquaintance> doubted;
+  count_confined();
   if (std::exchange(changed_, false)) draw_circle(now);
   for (auto& [id, known] : known_) {
     if (known.linked || known.given_up) continue;
     Acquaintance& node = known.node;
     // Nobody else would answer for it.
-    const bool alone = node.address.empty() || meeting_ == Meeting::direct;
+    const bool alone = !known.shared() || meeting_ == Meeting::direct;
     if (!node.doubted && missed(known, now, silence_max)) {
       node.doubted = true;
       known.doubted_since = now;
@@ -282,7 +317,7 @@ void Acquaintances::try_one_again(Instant now) {
   // Not all at the same time.
   next_try_ = now + try_interval + Duration(mixed(self_.id + tried_.value) % 1'000'000'000);
   const auto usable = [](const auto& entry) {
-    return entry.second.given_up && !entry.second.node.address.empty();
+    return entry.second.given_up && entry.second.shared();
   };
   if (tried_.value == 0) tried_ = NodeId(self_.id);
   auto next = std::find_if(known_.upper_bound(tried_), known_.end(), usable);
@@ -298,7 +333,7 @@ void Acquaintances::draw_circle(Instant now) {
   std::vector<Known*> circle;  // without this node, whose place is `own`
   std::size_t own = 0;
   for (auto& [id, known] : known_) {
-    if (known.given_up || known.node.address.empty()) {
+    if (known.given_up || !known.shared()) {
       known.near = false;
       continue;
     }
@@ -325,7 +360,7 @@ void Acquaintances::draw_circle(Instant now) {
 
 bool Acquaintances::wanted(const Known& known, Instant now) const noexcept {
   if (known.unreachable && !known.given_up) return true;
-  return mesh() || known.near || known.node.address.empty() || now < known.needed_until;
+  return mesh() || known.near || !known.shared() || now < known.needed_until;
 }
 
 std::uint64_t Acquaintances::wanted_sum(Instant now) const noexcept {
@@ -353,13 +388,22 @@ Config Acquaintances::config(Instant now) const {
   return config;
 }
 
+bool Acquaintances::may_dial(NodeId id) const noexcept {
+  return contact(id) || !confined(id);
+}
+
+bool Acquaintances::confined(NodeId id) const noexcept {
+  const auto known = known_.find(id);
+  return meeting_ == Meeting::direct || known == known_.end() || known->second.confined();
+}
+
 bool Acquaintances::near(NodeId id) const noexcept {
   return mesh() || on_circle(id);
 }
 
 bool Acquaintances::on_circle(NodeId id) const noexcept {
   const auto known = known_.find(id);
-  return known != known_.end() && (known->second.near || known->second.node.address.empty());
+  return known != known_.end() && (known->second.near || !known->second.shared());
 }
 
 std::string Acquaintances::name_of(NodeId id) const {
@@ -410,7 +454,7 @@ std::uint64_t* Acquaintances::list_of(const PeerId& peer) noexcept {
 std::uint64_t Acquaintances::sum() const noexcept {
   std::uint64_t sum = self_.address.empty() ? 0 : sum_of(self_, own_list_);
   for (const auto& [id, known] : known_) {
-    if (!known.node.doubted && !known.node.address.empty()) sum ^= sum_of(known.node, known.list);
+    if (!known.node.doubted && known.shared()) sum ^= sum_of(known.node, known.list);
   }
   return sum;
 }
@@ -420,7 +464,7 @@ std::vector<Mark> Acquaintances::marks() const {
   marks.reserve(size());
   marks.push_back(mark_of(self_, own_list_));
   for (const auto& [id, known] : known_) {
-    if (!known.node.address.empty()) marks.push_back(mark_of(known.node, known.list));
+    if (known.shared()) marks.push_back(mark_of(known.node, known.list));
   }
   return marks;
 }
@@ -444,7 +488,7 @@ Acquaintances::Newer Acquaintances::newer_than(std::vector<Mark> marks) const {
   };
   compare(self_, own_list_);
   for (const auto& [id, known] : known_) {
-    if (!known.node.address.empty()) compare(known.node, known.list);
+    if (known.shared()) compare(known.node, known.list);
   }
   return newer;
 }

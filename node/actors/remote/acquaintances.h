@@ -18,6 +18,10 @@
 // Contacts are the addresses that a program was started with: the node there is asked who it is
 // until it is known, and again when it was given up.
 //
+// A node is confined if it is in direct mode, or known only through a stream that the program
+// brought. It is dialled only if it is a contact, nothing about it is passed on, and what it says
+// of others is ignored.
+//
 // Bound: nodes_max.
 #pragma once
 
@@ -64,6 +68,11 @@ struct NodeInfo {
 
 [[nodiscard]] NodeId node_id_of(const std::string& address) noexcept;
 
+// A node's incarnation names its mode, so the mode arrives with every handshake and every account,
+// also through nodes of 0.5.0. Their incarnations all mean transitive.
+[[nodiscard]] Incarnation with_meeting(Incarnation random, Meeting meeting) noexcept;
+[[nodiscard]] Meeting meeting_of(const Incarnation& incarnation) noexcept;
+
 class Acquaintances {
  public:
   struct Contact {
@@ -89,13 +98,17 @@ class Acquaintances {
   enum class Heard : std::uint8_t { news, known, outdated };
   [[nodiscard]] Heard hear(const Acquaintance& node, Instant now);
   [[nodiscard]] const Acquaintance& account_of(NodeId id) const;
+  // The cluster knows this node too, so it is not known through a brought stream alone.
+  void vouch_for(NodeId id);
   // True if this node was doubted since the last call: its account is another one, for everybody.
   [[nodiscard]] bool take_doubted() noexcept { return std::exchange(doubted_, false); }
 
   // ---- what this node learns itself
   // It has proved itself, and calls itself that.
   void welcome(const PeerId& peer, const std::string& name, Instant now);
-  // The same, and it can be dialled there.
+  // The same, with what it has proved itself on: a stream that was `brought`, or the transport.
+  void admit(const PeerId& peer, const std::string& name, bool brought, Instant now);
+  // As welcome(), and it can be dialled there.
   void find_at(const PeerId& peer, const Acquaintance& node, Instant now);
   void set_linked(NodeId id, bool linked, Instant now) noexcept;
   // It has said that it stops.
@@ -118,12 +131,15 @@ class Acquaintances {
   // What a NodeServer is to dial and to admit. It is another one when take_moved() says so.
   [[nodiscard]] Config config(Instant now) const;
   [[nodiscard]] bool take_moved() noexcept { return std::exchange(moved_, false); }
+  [[nodiscard]] bool may_dial(NodeId id) const noexcept;
+  // Whether the two speak only of themselves: it is confined, or this node is in direct mode.
+  [[nodiscard]] bool confined(NodeId id) const noexcept;
   // Whether the two tell each other the news.
   [[nodiscard]] bool near(NodeId id) const noexcept;
   // Whether this node passes on to it what others have said.
   [[nodiscard]] bool on_circle(NodeId id) const noexcept;
   [[nodiscard]] bool mesh() const noexcept {
-    return meeting_ == Meeting::direct || known_.size() < mesh_max_;
+    return meeting_ == Meeting::direct || known_.size() < mesh_max_ + confined_count_;
   }
   [[nodiscard]] std::string name_of(NodeId id) const;
   // That incarnation is there, as far as anybody knows.
@@ -166,6 +182,7 @@ class Acquaintances {
     bool near = false;
     bool given_up = false;
     bool unreachable = false;
+    bool stream_only = false;
     std::optional<Instant> missed_since = {};  // wanted and not linked
     Instant seen = {};                         // linked, or heard of anew
     Instant doubted_since = {};
@@ -173,6 +190,11 @@ class Acquaintances {
     std::uint64_t list = 0;
 
     [[nodiscard]] PeerId peer() const noexcept { return {NodeId(node.id), node.incarnation}; }
+    [[nodiscard]] bool confined() const noexcept {
+      return stream_only || meeting_of(node.incarnation) == Meeting::direct;
+    }
+    // Other nodes know it, and can dial it.
+    [[nodiscard]] bool shared() const noexcept { return !node.address.empty() && !confined(); }
   };
 
   [[nodiscard]] Heard hear_of_self(const Acquaintance& node) noexcept;
@@ -184,6 +206,7 @@ class Acquaintances {
   [[nodiscard]] bool missed(const Known& known, Instant now, Duration silence_max) const noexcept;
   [[nodiscard]] bool wanted(const Known& known, Instant now) const noexcept;
   void change() noexcept;
+  void count_confined() noexcept;
   void draw_circle(Instant now);
   void try_one_again(Instant now);
   [[nodiscard]] std::uint64_t wanted_sum(Instant now) const noexcept;
@@ -194,6 +217,7 @@ class Acquaintances {
   std::map<NodeId, Known> known_;
   std::vector<Contact> contacts_;  // never reallocated
   std::vector<Gone> gone_;
+  std::size_t confined_count_ = 0;  // others do not count them for mesh_max, so nor does this node
   std::uint64_t own_list_ = 0;
   bool doubted_ = false;
   bool changed_ = false;  // who is on the circle

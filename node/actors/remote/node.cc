@@ -1,5 +1,6 @@
 #include "node/actors/remote/node.h"
 
+#include "node/actors/links/loopback.h"
 #include "node/base/assert.h"
 
 namespace aspen::remote {
@@ -15,7 +16,7 @@ cluster::NodeMemory memory_of(const NodeOptions& options, Entropy& entropy) {
   memory.identity.self.id =
       options.address.empty() ? NodeId(entropy.u64() | 1U) : node_id_of(options.address);
   memory.identity.self.incarnation =
-      with_format({entropy.u64(), entropy.u64() | 1U}, options.format);  // not empty
+      with_format(with_meeting({entropy.u64(), entropy.u64()}, options.meeting), options.format);
   memory.identity.name = options.name;
   memory.client_address = options.address;
   return memory;
@@ -41,9 +42,10 @@ Node::Node(NodeDeps deps, NodeOptions options)
 
 void Node::connect_handlers() {
   memory_.open = {[this] { return board_.acquaintances().config(board_.now()); },
-                  [this](const PeerId& peer, const std::string& name) {
-                    board_.acquaintances().welcome(peer, name, board_.now());
-                  }};
+                  [this](const PeerId& peer, const std::string& name, bool brought) {
+                    board_.acquaintances().admit(peer, name, brought, board_.now());
+                  },
+                  [this](NodeId id) { return board_.acquaintances().may_dial(id); }};
   memory_.handlers[cast_actors] = [this](const PeerId& from, GroupId, Bytes payload) {
     board_.on_cast(from, payload);
   };
@@ -70,6 +72,13 @@ Result<void> Node::start(actor::System& system, std::size_t worker) {
   hub.links.timing = options_.timing;
   hub.links.listen_address =
       options_.listen_address.empty() ? options_.address : options_.listen_address;
+  const bool authenticates = deps_.authenticator.secret() || deps_.transport_authenticates;
+  if (!authenticates && !options_.insecure_peers &&
+      !cluster::stays_on_loopback(hub.links.listen_address, options_.peers)) {
+    return fail(Code::invalid_argument,
+                "a node beyond loopback needs a secret or certificates; insecure_peers admits "
+                "any peer instead");
+  }
   const HubDeps deps{
       board_,
       system,
@@ -102,6 +111,10 @@ Subscription Node::subscribe(std::function<void(const NodeEvent&)> callback) {
 Result<void> Node::bring(cluster::UseStream stream) {
   ASPEN_ASSERT(system_ != nullptr);
   ASPEN_ASSERT(stream.make != nullptr);
+  if (!deps_.authenticator.secret() && !options_.insecure_peers) {
+    return fail(Code::invalid_argument,
+                "a custom stream is authenticated only by the secret: give both nodes one");
+  }
   return hub_.tell(Bring{std::move(stream)});
 }
 

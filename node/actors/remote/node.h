@@ -69,6 +69,9 @@ struct NodeOptions {
   // The newest encoding of messages that this node uses (codec.h). Two nodes use the older of
   // their two.
   Format format = Format::named;
+  // Admits peers that prove nothing: a node without a secret may then use brought streams and,
+  // without certificates too, addresses beyond loopback.
+  bool insecure_peers = false;
 };
 
 struct NodeDeps {
@@ -77,6 +80,7 @@ struct NodeDeps {
   Entropy& entropy;
   LogSink& log;
   Telemetry& telemetry;
+  bool transport_authenticates = false;  // it admits only nodes of the cluster, as mutual TLS does
 };
 
 // The state that node/actors/durable keeps for a node.
@@ -94,14 +98,16 @@ class Node {
 
   // Once, before the actors that use it are spawned: they stop first then, and what they send is
   // still delivered. `worker` is the one whose poller serves the transport.
-  // Possible errors: invalid_argument (a name or an address), those of System::spawn.
+  // Possible errors: invalid_argument (a name, an address, or no credential beyond loopback), those
+  // of System::spawn.
   Result<void> start(actor::System& system, std::size_t worker = 0);
 
   // A stream that the program brings, such as a pipe to a child process, becomes the link to the
   // node at its other end, which is to accept() it. `make` is called on the thread of the
   // transport, where the stream is used. Events tell what becomes of it: after `cut` another one
   // may be brought, and nothing is lost in between. Precondition: started. Possible errors:
-  // overloaded, not_found (the System has stopped).
+  // invalid_argument (the node has no secret: certificates do not cover such a stream), overloaded,
+  // not_found (the System has stopped).
   using MakeStream = std::function<Result<std::unique_ptr<Stream>>()>;
   Result<void> connect(MakeStream make) {
     return bring({std::move(make), cluster::LinkRole::dialler});

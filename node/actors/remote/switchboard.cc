@@ -312,7 +312,8 @@ void Switchboard::on_tick(Duration silence_max) {
   next_sum_ = now() + sum_interval;
   std::vector<Session*> near;
   std::ranges::copy_if(busy_, std::back_inserter(near), [this](const Session* each) {
-    return each->open() && acquaintances_.near(each->peer().id);
+    const NodeId id = each->peer().id;
+    return each->open() && acquaintances_.near(id) && !acquaintances_.confined(id);
   });
   if (!near.empty()) near[sums_++ % near.size()]->notify(Tally{acquaintances_.sum()});
 }
@@ -372,17 +373,18 @@ void Switchboard::spread(const Notice& notice, const Session* from) {
 }
 
 void Switchboard::on_met(Session& session, const Met& met) {
-  const bool direct = acquaintances_.meeting() == Meeting::direct;
+  const bool confined = acquaintances_.confined(session.peer().id);
   Met news;
   Met answer;
   for (const Acquaintance& node : met.nodes) {
     const bool between_two = node.id == session.peer().id.value || node.id == self_.id.value;
-    if (direct && !between_two) continue;
+    if (!between_two && (confined || meeting_of(node.incarnation) == Meeting::direct)) continue;
+    if (!between_two && !node.address.empty()) acquaintances_.vouch_for(NodeId(node.id));
     switch (acquaintances_.hear(node, now())) {
       case Acquaintances::Heard::known:
         break;
       case Acquaintances::Heard::news:
-        news.nodes.push_back(node);
+        if (!confined) news.nodes.push_back(node);
         break;
       case Acquaintances::Heard::outdated:
         answer.nodes.push_back(acquaintances_.account_of(NodeId(node.id)));
@@ -390,7 +392,7 @@ void Switchboard::on_met(Session& session, const Met& met) {
   }
   if (!answer.nodes.empty()) session.notify(answer);
   if (acquaintances_.mesh()) {
-    if (!direct && !news.nodes.empty()) spread(news, &session);
+    if (!news.nodes.empty()) spread(news, &session);
   } else {
     std::ranges::move(news.nodes, std::back_inserter(heard_.nodes));
   }
@@ -401,8 +403,7 @@ void Switchboard::on_met(Session& session, const Met& met) {
 // A list that does not follow on the last one is made up for by marks.
 void Switchboard::on_news(Session& session, News&& news) {
   const PeerId of{NodeId(news.node), news.incarnation};
-  const bool direct = acquaintances_.meeting() == Meeting::direct;
-  if (of == self_ || (direct && of != session.peer())) return;
+  if (of == self_ || (acquaintances_.confined(session.peer().id) && of != session.peer())) return;
   std::uint64_t* const list = acquaintances_.list_of(of);
   const bool next = list != nullptr && (news.whole ? news.list > *list : news.list == *list + 1);
   Session* const its = next ? session_with(of) : nullptr;
@@ -411,7 +412,7 @@ void Switchboard::on_news(Session& session, News&& news) {
   const Acquaintance& node = acquaintances_.account_of(of.id);
   its->set_name(node.name);
   // Nobody else reaches one without an address.
-  if (!direct && !node.address.empty()) spread(news, &session);
+  if (!acquaintances_.confined(of.id) && !node.address.empty()) spread(news, &session);
   found_ = true;
   directory_.on_listed(*its, {node.name, news.whole}, std::move(news.listed));
   look_again();
@@ -432,7 +433,7 @@ News Switchboard::list_of(const PeerId& peer) {
 }
 
 void Switchboard::on_tally(Session& session, const Tally& tally) {
-  if (acquaintances_.meeting() == Meeting::direct || tally.sum == acquaintances_.sum()) return;
+  if (acquaintances_.confined(session.peer().id) || tally.sum == acquaintances_.sum()) return;
   if (now() < next_marks_) return;
   next_marks_ = now() + marks_interval;
   session.notify(Marks{acquaintances_.marks(), true});
@@ -440,7 +441,7 @@ void Switchboard::on_tally(Session& session, const Tally& tally) {
 
 void Switchboard::on_marks(Session& session, Marks&& marks) {
   Acquaintances::Newer newer = acquaintances_.newer_than(std::move(marks.nodes));
-  if (acquaintances_.meeting() == Meeting::direct) {
+  if (acquaintances_.confined(session.peer().id)) {
     std::erase_if(newer.accounts, [this](const auto& node) { return node.id != self_.id.value; });
     std::erase_if(newer.lists, [this](const PeerId& peer) { return peer != self_; });
   }
@@ -451,7 +452,7 @@ void Switchboard::on_marks(Session& session, Marks&& marks) {
 
 void Switchboard::on_open(Session& session) {
   session.notify(Met{{acquaintances_.self()}});
-  if (acquaintances_.mesh()) {
+  if (acquaintances_.mesh() || acquaintances_.confined(session.peer().id)) {
     session.notify(Marks{acquaintances_.marks(), false});
   } else {
     session.notify(Tally{acquaintances_.sum()});

@@ -25,7 +25,7 @@ class ToyAuthenticator final : public Authenticator {
     return digest;
   }
   [[nodiscard]] bool equal(const Digest& a, const Digest& b) const override { return a == b; }
-  [[nodiscard]] bool secret() const override { return !secret_.empty(); }
+  [[nodiscard]] bool secret() const override { return !is_blank_secret(secret_); }
 
  private:
   std::string secret_;

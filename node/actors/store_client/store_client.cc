@@ -64,7 +64,7 @@ class StoreClient final : public store::Backend {
   std::thread thread_;
 };
 
-Result<StoreEndpoint> parse_endpoint(const std::string& text, bool has_certificates) {
+Result<StoreEndpoint> parse_endpoint(const std::string& text, bool tls) {
   std::string_view rest = text;
   const bool secure = rest.starts_with("https://");
   const bool plain = rest.starts_with("http://");
@@ -74,10 +74,11 @@ Result<StoreEndpoint> parse_endpoint(const std::string& text, bool has_certifica
   if (!address || address->host.empty() || address->port == "0") {
     return fail(Code::invalid_argument, "endpoint '" + text + "' is not [http[s]://]host:port");
   }
-  if (plain && has_certificates) {
-    return fail(Code::invalid_argument, "an http:// endpoint cannot be used with ca or cert");
+  if (plain && tls) {
+    return fail(Code::invalid_argument,
+                "an http:// endpoint cannot be used with ca or cert, or beside an https:// one");
   }
-  return StoreEndpoint{*address, secure || has_certificates};
+  return StoreEndpoint{*address, tls};
 }
 
 Result<void> check_client_options(const StoreClientOptions& options) {
@@ -104,14 +105,15 @@ Result<store::StoreRef> connect_store(actor::System& system, StoreClientOptions 
   if (const auto sound = check_client_options(options); !sound)
     return tl::unexpected(sound.error());
   const bool has_certificates = !options.ca.empty() || !options.cert.empty();
-  const bool has_https = std::ranges::any_of(
-      options.endpoints, [](const std::string& text) { return text.starts_with("https://"); });
+  // For all endpoints, so that a failover never drops the encryption.
+  const bool secure =
+      has_certificates || std::ranges::any_of(options.endpoints, [](const auto& text) {
+        return text.starts_with("https://");
+      });
   std::vector<StoreEndpoint> endpoints;
   for (const std::string& text : options.endpoints) {
-    Result<StoreEndpoint> endpoint = parse_endpoint(text, has_certificates);
+    Result<StoreEndpoint> endpoint = parse_endpoint(text, secure);
     if (!endpoint) return tl::unexpected(endpoint.error());
-    // Beside an https:// endpoint, plaintext needs an explicit http://.
-    if (has_https && !text.starts_with("http://")) endpoint->tls = true;
     endpoints.push_back(std::move(*endpoint));
   }
   if (has_certificates) {

@@ -19,8 +19,7 @@
 namespace aspen::net {
 
 struct StoreClientOptions {
-  // host:port, optionally with http:// or https://. Without a scheme, TLS is used if another
-  // endpoint has https://, or with `ca` or `cert`.
+  // host:port, optionally with http:// or https://. All use TLS with one https://, `ca` or `cert`.
   std::vector<std::string> endpoints;
   // Paths of PEM files. Without `ca`, the system's authorities are trusted.
   std::string ca = {};

@@ -18,7 +18,8 @@ void apply_node_options(const remote::NodeOptions& from, remote::NodeOptions& to
     ((from.*member != defaults.*member ? void(to.*member = from.*member) : void()), ...);
   };
   apply(&Options::listen_address, &Options::meeting, &Options::mesh_max, &Options::silence_max,
-        &Options::limits, &Options::timing, &Options::linger, &Options::format);
+        &Options::limits, &Options::timing, &Options::linger, &Options::format,
+        &Options::insecure_peers);
   if (from.on_event) to.on_event = from.on_event;
   if (from.on_undelivered) to.on_undelivered = from.on_undelivered;
 }
@@ -37,6 +38,10 @@ actor::ThreadOptions threads_of(TcpNodeOptions& options, tcp::TcpTransport& tran
   return threads;
 }
 
+bool transport_authenticates(const TcpNodeOptions& options) {
+  return options.transport.open && options.transport.authenticates;
+}
+
 // A node that speaks only ractor's protocol needs no secret: it gets one that no other node has.
 Result<void> check_secret(TcpNodeOptions& options) {
   const bool ractor_only = options.ractor.start && options.address.empty() &&
@@ -45,9 +50,13 @@ Result<void> check_secret(TcpNodeOptions& options) {
     options.secret.resize(tls::secret_bytes_min);
     platform::posix::PosixEntropy().fill(std::as_writable_bytes(std::span(options.secret)));
   }
-  const bool optional = options.secret.empty() && options.transport.authenticates;
-  if (optional || options.secret.size() >= tls::secret_bytes_min) return {};
-  return fail(Code::invalid_argument, "the secret must be at least 16 bytes long");
+  const bool optional = transport_authenticates(options) || options.others.insecure_peers;
+  if (optional && options.secret.empty()) return {};
+  if (options.secret.size() < tls::secret_bytes_min) {
+    return fail(Code::invalid_argument, "the secret must be at least 16 bytes long");
+  }
+  if (!is_blank_secret(options.secret)) return {};
+  return fail(Code::invalid_argument, "the secret has only white space or zero bytes");
 }
 
 }  // namespace
@@ -88,7 +97,8 @@ TcpNode::TcpNode(std::unique_ptr<tcp::TcpTransport> its_transport, TcpNodeOption
                    {},
                    SaturatedDuration(options.others.linger),
                    std::move(its_secure)},
-      Node({links, authenticator, entropy, log, telemetry}, options_of(options)),
+      Node({links, authenticator, entropy, log, telemetry, transport_authenticates(options)},
+           options_of(options)),
       system_(threads_of(options, *transport)) {}
 
 TcpNode::~TcpNode() {

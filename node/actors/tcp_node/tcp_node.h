@@ -12,7 +12,7 @@
 //
 // A stream that the program has open already, such as a pipe to a child process, links two nodes as
 // well: one connects it, the other accepts it. A node that is reached like that alone needs no
-// address, and listens nowhere.
+// address, and listens nowhere. Both need the secret: `transport` does not cover such a stream.
 //
 // Owner: the program. Its end stops the actors, and waits for what they have sent (linger).
 // Threads: any; not from an actor's.

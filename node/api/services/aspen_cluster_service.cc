@@ -48,6 +48,15 @@ void init(const CallPtr& call, const v1::InitRequest& request) {
   call->pipeline().submit(std::move(*decoded), call->context(), std::move(done));
 }
 
+void encode_links(const std::vector<PeerLink>& links, v1::PeerLinks& out) {
+  for (const PeerLink& link : links) {
+    v1::PeerLink& up = *out.add_up();
+    up.set_node_id(link.peer.value);
+    up.set_transport(transport_name(link.transport));
+    up.set_encrypted(link.encrypted);
+  }
+}
+
 void node_state(const Environment& environment, const CallPtr& call, const v1::StateRequest&) {
   const auto encode = [&environment](const NodeView& view, v1::StateResponse& out) {
     const Ports& ports = environment.ports;
@@ -60,6 +69,7 @@ void node_state(const Environment& environment, const CallPtr& call, const v1::S
     out.set_disk_size_bytes(disk.size_bytes);
     out.set_disk_free_bytes(disk.free_bytes);
     out.set_disk_free_least_bytes(disk.free_least_bytes);
+    if (ports.links) encode_links(ports.links(), *out.mutable_links());
     const Instant now = ports.clock.now();
     if (const auto* of = ports.certificates) {
       encode_certificates(*of->current(), now, *out.mutable_client_certificates());

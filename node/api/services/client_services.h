@@ -10,12 +10,14 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "node/api/rpc/router.h"
 #include "node/base/limits.h"
 #include "node/port/certificates.h"
 #include "node/port/clock.h"
 #include "node/port/disk_space.h"
+#include "node/port/peer_link.h"
 #include "node/port/telemetry.h"
 
 namespace aspen::services {
@@ -46,6 +48,8 @@ struct Ports {
   std::function<DiskSpace()> disk = {};           // of the data directory; empty: unknown
   const net::http::PageSources* pages = nullptr;  // null: there are none
   Diagnostics* diagnostics = nullptr;             // null: aspen.v1.Diagnostics is unsupported
+  // To the other members; empty: unknown.
+  std::function<std::vector<PeerLink>()> links = {};
 };
 
 class ClientServices {

@@ -108,6 +108,7 @@ class ChannelStream final : public Stream {
     return channel_.write(parts);
   }
   [[nodiscard]] std::string peer_address() const override { return channel_.peer_address(); }
+  [[nodiscard]] StreamKind kind() const override { return StreamKind::quic; }
   [[nodiscard]] const StreamIdentity* identity() const override { return channel_.identity(); }
 
  private:

@@ -62,6 +62,9 @@ class DualStream final : public Stream, public StreamSink, public tcp::Source {
   [[nodiscard]] const StreamIdentity* identity() const override {
     return chosen_ == nullptr ? nullptr : chosen_->identity();
   }
+  [[nodiscard]] StreamKind kind() const override {
+    return chosen_ == nullptr ? StreamKind::quic : chosen_->kind();
+  }
 
   void on_ready() override { tell(); }
   void on_later() override { tell(); }

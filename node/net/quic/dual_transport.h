@@ -3,6 +3,7 @@
 // the time of its head start, TCP is tried too, and what carries bytes first is the stream. So a
 // cluster goes from one to the other node by node.
 //
+// A peer that pauses also ends up on TCP, so TCP without TLS needs the user's explicit request.
 // A refusal is final: who shows the wrong certificate by QUIC has no other by TCP.
 //
 // Owner: the assembly; it outlives all streams and listeners made of it. Thread: that of the event

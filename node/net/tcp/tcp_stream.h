@@ -29,6 +29,7 @@ class TcpStream final : public Stream, public Source {
   [[nodiscard]] Result<std::size_t> read(std::span<char> space) override;
   [[nodiscard]] Result<std::size_t> write(std::span<const std::string_view> parts) override;
   [[nodiscard]] std::string peer_address() const override { return peer_address_; }
+  [[nodiscard]] StreamKind kind() const override { return StreamKind::tcp; }
 
   void on_events(std::uint32_t events) override;
   void on_resolved(std::vector<SocketAddress> addresses) override;

@@ -72,6 +72,9 @@ Result<HmacAuthenticator::Loaded> HmacAuthenticator::load(const std::string& pat
   if (secret.size() < secret_bytes_min) {
     return fail(Code::invalid_argument, "the secret must be at least 16 bytes long", secret.size());
   }
+  if (is_blank_secret(secret)) {
+    return fail(Code::invalid_argument, "the secret has only white space or zero bytes");
+  }
   if (secret.size() > secret_bytes_max) {
     return fail(Code::invalid_argument, "the secret is longer than 4096 bytes", secret.size());
   }

@@ -34,14 +34,14 @@ class HmacAuthenticator final : public Authenticator {
   };
   // The file's text without blanks and line ends behind it, in any encoding of base/written_text;
   // random bytes as they are. Blocks on the file. Possible errors: those of
-  // platform::posix::read_written_bytes(), invalid_argument (shorter than secret_bytes_min or
-  // longer than secret_bytes_max).
+  // platform::posix::read_written_bytes(), invalid_argument (blank, shorter than secret_bytes_min
+  // or longer than secret_bytes_max).
   [[nodiscard]] static Result<Loaded> load(const std::string& path);
 
   [[nodiscard]] Digest mac(std::string_view message) const override;
   [[nodiscard]] std::optional<Digest> former_mac(std::string_view message) const override;
   [[nodiscard]] bool equal(const Digest& a, const Digest& b) const override;
-  [[nodiscard]] bool secret() const override { return !secret_.empty(); }
+  [[nodiscard]] bool secret() const override { return !is_blank_secret(secret_); }
 
  private:
   std::string secret_;

@@ -53,6 +53,7 @@ class TlsStream final : public Stream, public StreamSink {
   [[nodiscard]] Result<std::size_t> read(std::span<char> space) override;
   [[nodiscard]] Result<std::size_t> write(std::span<const std::string_view> parts) override;
   [[nodiscard]] std::string peer_address() const override { return below_->peer_address(); }
+  [[nodiscard]] StreamKind kind() const override { return StreamKind::tls; }
   [[nodiscard]] const StreamIdentity* identity() const override {
     return identity_.has_value() ? &*identity_ : nullptr;
   }

@@ -154,8 +154,8 @@ void NodeActor::on(MemberProbed&& message, Context& context) noexcept {
     const Error& why = message.reply.error();
     const bool typed = why.code == Code::unauthenticated || why.code == Code::unsupported;
     const char* what =
-        "init: cannot reach a member, so nothing was changed: start it, or correct its peer "
-        "address";
+        "init: cannot reach a member, so nothing was changed: start it, correct its peer "
+        "address, or check that --peer-transport matches and, for quic, that UDP is not blocked";
     return end_init(
         {typed ? why.code : Code::unavailable, typed ? why.what : what, message.member + 1});
   }

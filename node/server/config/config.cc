@@ -295,10 +295,13 @@ Wrong check_log(const Settings& settings, NodeConfig& config) {
 
 Wrong check_peer_transport(const Settings& settings, NodeConfig& config) {
   const std::string transport = lower_case(settings["peer-transport"]);
-  if (transport != "tcp" && transport != "quic") {
-    return settings.refuse("peer-transport", "expected tcp or quic");
+  if (transport == "quic") {
+    config.peer_transport = PeerTransport::quic;
+  } else if (transport == "quic-or-tcp") {
+    config.peer_transport = PeerTransport::quic_or_tcp;
+  } else if (transport != "tcp") {
+    return settings.refuse("peer-transport", "expected tcp, quic or quic-or-tcp");
   }
-  config.peer_transport = transport == "quic" ? PeerTransport::quic : PeerTransport::tcp;
   return std::nullopt;
 }
 

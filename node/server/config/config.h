@@ -19,7 +19,7 @@ namespace aspen::config {
 
 enum class LogFormat : std::uint8_t { text, json };
 // How a node dials the others. One that dials by QUIC is reached by both.
-enum class PeerTransport : std::uint8_t { tcp, quic };
+enum class PeerTransport : std::uint8_t { tcp, quic, quic_or_tcp };
 
 // Files in PEM; all empty: plaintext.
 struct TlsFiles {

@@ -30,7 +30,7 @@ constexpr platform::Flag flags[] = {
      "existing never forms a cluster: it waits to be added", "new"},
     {"initial-cluster-token", "TEXT", "Only members with the same token form a cluster", ""},
     {"control-dir", "DIR", "Directory of the control socket (default: --data-dir)", ""},
-    {"peer-transport", "tcp|quic", "Protocol for peer traffic; quic falls back to TCP", "tcp"},
+    {"peer-transport", "NAME", "tcp or quic; quic-or-tcp for a rolling change between them", "tcp"},
     {"peer-secret-file", "FILE", "Shared secret that authenticates peers", ""},
     {"insecure-peers", nullptr,
      "Allow a peer port beyond loopback without a secret or certificates", "false"},

@@ -472,7 +472,7 @@ class Translation {
     if (!peer_tls_ || unverified_peers_ || cert.empty() || cert == node.peer_tls.cert) {
       return std::nullopt;
     }
-    if (node.peer_transport == config::PeerTransport::quic) {
+    if (node.peer_transport != config::PeerTransport::tcp) {
       return flags_.refuse(flag, "with QUIC, a member has one certificate for both directions");
     }
     node.peer_client_tls = node.peer_tls;

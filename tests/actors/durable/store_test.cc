@@ -177,6 +177,8 @@ TEST(StoreClientTest, RefusesBadOptions) {
   const std::vector<std::string> one{"127.0.0.1:1"};  // never dialled: there is no request
   EXPECT_EQ(code({}), Code::invalid_argument);
   EXPECT_EQ(code({.endpoints = {"no port"}}), Code::invalid_argument);
+  EXPECT_EQ(code({.endpoints = {"https://127.0.0.1:1", "http://127.0.0.1:2"}}),
+            Code::invalid_argument);
   EXPECT_EQ(code({.endpoints = one, .password = "x"}), Code::invalid_argument);
   EXPECT_EQ(code({.endpoints = one, .ca = "/no/such/file"}), Code::not_found);
   EXPECT_EQ(code({.endpoints = one, .token_file = "/no/such/file"}), Code::not_found);

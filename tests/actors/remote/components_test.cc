@@ -1,6 +1,7 @@
 // TcpNode with its optional components: whom each transport refuses, and what a start reports. The
 // package tests run the examples that use them.
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 
 #include <chrono>
 #include <memory>
@@ -71,6 +72,55 @@ TEST_F(Components, TlsRefusesAServerWhoseCertificateNamesAnotherNode) {
   EXPECT_EQ(ask(net::mutual_tls(issue(authority, "client")), address), Code::unauthenticated);
 }
 
+TEST_F(Components, CertificatesDoNotCoverACustomStream) {
+  const auto link = [this](TcpNode& client) {
+    int ends[2];
+    EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+    return std::pair(server->accept(ends[0]), client.connect(ends[1]));
+  };
+  const TransportOption tls = net::mutual_tls(issue(authority, "server"));
+  serve(tls);
+  const auto [accepted, connected] = link(*TcpNode::start({.name = "b", .transport = tls}).value());
+  ASSERT_FALSE(accepted || connected);
+  EXPECT_EQ(accepted.error().code, Code::invalid_argument);
+  EXPECT_EQ(connected.error().code, Code::invalid_argument);
+
+  server.reset();
+  secret = "0123456789abcdef";
+  serve(tls);
+  const auto client = TcpNode::start({.name = "b", .secret = secret}).value();
+  const auto linked = link(*client);
+  ASSERT_TRUE(linked.first && linked.second);
+  EXPECT_TRUE(client->find<CounterProtocol>("counter", std::chrono::seconds(20)));
+}
+
+TEST_F(Components, ACertificateDoesNotReplaceTheSecretOfANodeThatHasOne) {
+  secret = "0123456789abcdef";
+  serve(net::mutual_tls(issue(authority, "server")));
+  secret.clear();
+  EXPECT_EQ(ask(net::mutual_tls(issue(authority, "client")), address), Code::unauthenticated);
+}
+
+TEST_F(Components, OnlyInsecurePeersLetsANodeStartWithoutACredential) {
+  for (const std::string& blank : {std::string(), std::string(16, ' '), std::string(16, '\0')}) {
+    secret = blank;
+    EXPECT_EQ(ask({}, address), Code::invalid_argument);
+    EXPECT_EQ(ask({.authenticates = true}, address), Code::invalid_argument) << "it is plain TCP";
+  }
+  EXPECT_TRUE(TcpNode::start({.name = "a", .address = address, .node = {.insecure_peers = true}}));
+}
+
+TEST_F(Components, ARactorCookieThatCanBeGuessedStaysOnLoopback) {
+  ractor::NodeOptions options{.name = "a", .host = "a", .cookie = "short", .peers = {address}};
+  EXPECT_TRUE(ractor::check_options(options));
+  options.listen_address = ":7000";
+  EXPECT_FALSE(ractor::check_options(options));
+  options.allow_short_cookie = true;
+  EXPECT_TRUE(ractor::check_options(options));
+  options.cookie = std::string(16, ' ');
+  EXPECT_FALSE(ractor::check_options(options));
+}
+
 TEST_F(Components, AMissingFileIsNamed) {
   net::TlsFiles files = issue(authority, "server");
   files.key += ".missing";
@@ -112,6 +162,33 @@ TEST_F(Components, QuicChecksAPinnedKeyAndTheSecret) {
   EXPECT_EQ(ask(net::quic_transport(), "abc@" + address), Code::invalid_argument);
   secret = "fedcba9876543210";
   EXPECT_EQ(ask(net::quic_transport(), address), Code::unauthenticated);
+}
+
+TEST_F(Components, QuicUsesTcpOnlyOnRequest) {
+  secret = "0123456789abcdef";
+  const TransportOption both = net::quic_transport({.tcp_fallback = true});
+  const auto refused = [this](const TransportOption& transport) {
+    const auto client = TcpNode::start(
+        {.name = "client", .secret = secret, .peers = {address}, .transport = transport});
+    return !client.value()->find<CounterProtocol>("counter", std::chrono::seconds(2));
+  };
+  serve({});
+  EXPECT_TRUE(refused(net::quic_transport()));
+  EXPECT_EQ(ask(both, address), Code::ok);
+  server.reset();
+  serve(both);
+  EXPECT_EQ(ask({}, address), Code::ok);
+  EXPECT_EQ(ask(net::quic_transport(), address), Code::ok);
+  server.reset();
+  serve(net::quic_transport());
+  EXPECT_TRUE(refused({}));
+  EXPECT_EQ(ask(both, address), Code::ok);
+}
+
+TEST_F(Components, QuicWithCertificatesFallsBackToTls) {
+  serve(net::mutual_tls(issue(authority, "server")));
+  const net::QuicIdentity identity{.tls = issue(authority, "client"), .tcp_fallback = true};
+  EXPECT_EQ(ask(net::quic_transport(identity), address), Code::ok);
 }
 
 TEST_F(Components, QuicWithCertificatesNeedsNoSecret) {

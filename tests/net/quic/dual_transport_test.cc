@@ -11,7 +11,7 @@
 namespace aspen::net::quic {
 namespace {
 
-// What a node of `--peer-transport quic` has. By default it never gives up on a silent port.
+// What a node of `--peer-transport quic-or-tcp` has. By default it never gives up on a silent port.
 struct DualNode {
   explicit DualNode(int seed, Duration head_start = std::chrono::hours(1))
       : node(seed), transport(node.poller->events(), *node.transport, *node.poller, head_start) {}

@@ -60,6 +60,15 @@ TEST(HmacAuthenticator, ASecretIsTheSameHoweverItsFileWasSaved) {
   }
 }
 
+TEST(HmacAuthenticator, ABlankFileIsNoSecret) {
+  for (const char blank : {' ', '\n', '\t', '\v', '\f', '\0'}) {
+    for (const std::size_t size : {0U, 16U, 33U}) {
+      EXPECT_FALSE(HmacAuthenticator::load(file_with(std::string(size, blank), 0600)))
+          << size << " of " << int{blank};
+    }
+  }
+}
+
 // An earlier release takes the mark for a part of the secret, and is met while a cluster rolls.
 TEST(HmacAuthenticator, TheFormerReadingOfAFileIsKnownWhereItDiffers) {
   const std::string secret = "0123456789abcdef";

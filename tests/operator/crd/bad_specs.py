@@ -343,6 +343,11 @@ AT_CHANGE = [
      "tls.mode is immutable"),
     ("TLS switched on by leaving it out", {"tls": {"mode": "Disabled"}}, {},
      "tls.mode is immutable"),
+    *((f"without TLS, from {before} straight to {after}",
+       {"tls": {"mode": "Disabled"}, **before}, {"tls": {"mode": "Disabled"}, **after},
+       "set peerTransport to quic-or-tcp")
+      for tcp in ({}, {"peerTransport": "tcp"})
+      for before, after in ((tcp, {"peerTransport": "quic"}), ({"peerTransport": "quic"}, tcp))),
 ]
 
 # ---- what has to pass, at creation

@@ -207,6 +207,19 @@ def fill_in(server, version):
     check(done.returncode == 0, f"a change: {done.stderr}")
 
 
+def change_transport(server):
+    """Without TLS by way of quic-or-tcp; with TLS directly."""
+    for mode, steps in (("Disabled", ("quic-or-tcp", "quic", "quic-or-tcp", None)),
+                        ("Managed", ("quic", "tcp"))):
+        name = f"transport-{mode.lower()}"
+        server.call("POST", CLUSTERS + STRICT, cluster(name, {"tls": {"mode": mode}}))
+        for step in steps:
+            done = server.kubectl("patch", "aspen", name, "--type=merge", "-p",
+                                  json.dumps({"spec": {"peerTransport": step}}))
+            check(done.returncode == 0, f"{mode}, to {step}: {done.stderr}")
+        server.call("DELETE", f"{CLUSTERS}/{name}")
+
+
 def change_default_version(server, version):
     """The table "The default version" of docs/kubernetes/install.md: which updates of a
     resource that never named a version keep the one that an older CRD filled in."""
@@ -501,6 +514,7 @@ def main():
         check_schedules(server)
         check_auth(server)
         check_peers(server)
+        change_transport(server)
         change_default_version(server, version)
         fill_in(server, version)
         show(server)

@@ -187,6 +187,17 @@ TEST(Workload, OpensThePeerPortToDatagramsForQuicAlone) {
   EXPECT_NE(design_of(cluster).config.find("peer-transport = \"quic\""), std::string::npos);
 }
 
+TEST(Workload, SpellsTheIntermediateTransportAsItsReleaseDoes) {
+  api::Cluster cluster = cluster_of(3);
+  cluster.spec = api::decode_spec({{"peerTransport", "quic-or-tcp"}, {"version", "0.6.0"}}).value();
+  EXPECT_NE(design_of(cluster).config.find("peer-transport = \"quic-or-tcp\""), std::string::npos);
+  EXPECT_EQ(pod_spec(cluster)["containers"][0]["ports"].back()["protocol"], "UDP");
+  for (const char* version : {"0.5.0", "v0.5.1"}) {
+    cluster.spec.version = version;
+    EXPECT_NE(design_of(cluster).config.find("peer-transport = \"quic\""), std::string::npos);
+  }
+}
+
 TEST(Workload, TakesTheImageThatIsAskedFor) {
   api::Cluster cluster = cluster_of(3);
   const auto image = [&cluster] { return pod_spec(cluster)["containers"][0]["image"]; };

@@ -151,6 +151,8 @@ TEST(Config, GrpcReflectionIsTrueOrFalse) {
 TEST(Config, LinksRunOverTcpUnlessQuicIsAskedFor) {
   EXPECT_EQ(parse({}).config->peer_transport, PeerTransport::tcp);
   EXPECT_EQ(parse({"--peer-transport=QUIC"}).config->peer_transport, PeerTransport::quic);
+  EXPECT_EQ(parse({"--peer-transport=quic-or-tcp"}).config->peer_transport,
+            PeerTransport::quic_or_tcp);
   const ConfigFile file("peer-transport = \"quic\"\n");
   EXPECT_EQ(parse({file.flag()}).config->peer_transport, PeerTransport::quic);
 }
@@ -201,7 +203,7 @@ TEST(Config, BadValuesNameTheFlagAndWhatIsAccepted) {
       {"--listen-client=2379", "expected host:port"},
       {"--listen-peer=:99999", "expected host:port"},
       {"--log-format=xml", "text or json"},
-      {"--peer-transport=udp", "expected tcp or quic"},
+      {"--peer-transport=udp", "expected tcp, quic or quic-or-tcp"},
       {"--log-level=loud", "debug, info, warn or error"},
       {"--client-tls-cert=/x", "--client-tls-key must be set together"},
       {"--client-tls-key=/x", "--client-tls-key must be set together"},
