@@ -107,7 +107,9 @@ TEST_F(Components, OnlyInsecurePeersLetsANodeStartWithoutACredential) {
     EXPECT_EQ(ask({}, address), Code::invalid_argument);
     EXPECT_EQ(ask({.authenticates = true}, address), Code::invalid_argument) << "it is plain TCP";
   }
-  EXPECT_TRUE(TcpNode::start({.name = "a", .address = address, .node = {.insecure_peers = true}}));
+  net::TcpNodeOptions options{.name = "a", .address = address};
+  options.node.insecure_peers = true;
+  EXPECT_TRUE(TcpNode::start(options));
 }
 
 TEST_F(Components, ARactorCookieThatCanBeGuessedStaysOnLoopback) {
