@@ -101,7 +101,7 @@ TEST(RactorNodeTest, WhenBothDialOneSessionStays) {
 
 TEST(RactorNodeTest, AnotherCookieGetsNowhere) {
   SimPair pair;
-  pair.b.options.cookie = "another";
+  pair.b.options.cookie = "another cookie of 16 bytes";
   pair.b.options.peers = {"a:1"};
   pair.a.start();
   pair.b.start();
