@@ -7,6 +7,7 @@
 #include "node/cli/log_entry_json.h"
 #include "node/platform/posix/file_system.h"
 #include "node/storage/data_directory/etcd_layout.h"
+#include "node/storage/data_directory/log_location.h"
 #include "node/storage/wal/inspection.h"
 
 namespace aspen::cli {
@@ -47,8 +48,8 @@ Result<std::uint64_t> print_entries(const Inspection& log, Index from, Index to,
 client::Outcome<Report> dump_log(const LogDumpArguments& arguments, std::ostream& out,
                                  std::ostream& err) {
   platform::posix::PosixFileSystem files(platform::posix::Access::read_only);
-  const std::string directory = data_directory::node_directory(files, arguments.data_directory) +
-                                "/" + data_directory::log_folder;
+  const std::string directory = data_directory::log_directory_of(
+      files, data_directory::node_directory(files, arguments.data_directory));
   const auto log = storage::wal::inspect(files, directory);
   if (!log) {
     client::Failure failure = backup::file_failure(directory, log.error());

@@ -75,8 +75,8 @@ client::Outcome<Report> recover(const RecoverArguments& arguments) {
   platform::posix::PosixEntropy entropy;
   const auto recovered = data_directory::recover(
       files, entropy,
-      {directory, ClusterId(arguments.given_up), ClusterId(arguments.cluster_id), false, false,
-       platform::posix::PosixClock().wall()});
+      {directory, ClusterId(arguments.given_up), ClusterId(arguments.cluster_id),
+       arguments.drop_damaged_tail, false, platform::posix::PosixClock().wall()});
   if (!recovered) return failed(recovered.error());
   return report_of(*recovered);
 }

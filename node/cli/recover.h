@@ -15,6 +15,7 @@ struct RecoverArguments {
   std::string data_directory;
   std::uint64_t given_up = 0;    // the lost cluster's id; 0: only look, and change nothing
   std::uint64_t cluster_id = 0;  // of the new one; 0: a random one
+  bool drop_damaged_tail = false;
 };
 [[nodiscard]] client::Outcome<Report> recover(const RecoverArguments& arguments);
 

@@ -38,6 +38,11 @@ void add_recover_command(CLI::App& app, Parsed& parsed) {
                           "rejoin; without this flag, the command changes nothing");
   add_id(*recover, "--cluster-id", arguments.cluster_id, "id of the new cluster; default: random")
       ->needs(given_up);
+  recover
+      ->add_flag("--drop-damaged-tail", arguments.drop_damaged_tail,
+                 "end the log before the first damaged record of its newest segment, and lose the "
+                 "acknowledged writes from there on")
+      ->needs(given_up);
   recover->add_option("--report", parsed.report_file,
                       "also write the result to this file, as JSON");
   recover->callback([&parsed] {

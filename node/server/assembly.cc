@@ -22,6 +22,7 @@
 #include "node/server/bootstrap_plan.h"
 #include "node/server/etcd_snapshot_reader.h"
 #include "node/server/sizing.h"
+#include "node/storage/data_directory/log_location.h"
 #include "node/storage/wal/segment_log.h"
 #include "node/version.h"
 
@@ -57,6 +58,31 @@ std::vector<membership::Founder> founders_of(const config::InitialCluster& initi
 std::string tls_mode(const config::TlsFiles& files) {
   if (!files.on()) return "off";
   return files.ca.empty() ? "server" : "mutual";
+}
+
+// It follows "this member must be replaced".
+std::string damaged_log_remedy(const config::NodeConfig& config, ClusterId cluster) {
+  const std::string directory = data_directory::data_dir_flag_of(config.data_dir);
+  return " if its cluster has other voters: move everything in " + directory +
+         (config.wal_dir.empty() ? "" : " and in " + config.wal_dir) +
+         " away, run `member remove` and `member add` for it, and start it with "
+         "--initial-cluster-state existing. If it is the only voter, restore a backup; or, if the "
+         "damage is in the newest segment, give up the writes from there on: `aspenctl recover "
+         "--data-dir " +
+         directory + " --give-up " + to_hex(cluster.value) + " --drop-damaged-tail`";
+}
+
+void report_torn_tail(LogSink& log, const storage::wal::TornTail& torn, Index last) {
+  log.write(torn.doubtful ? LogLevel::info : LogLevel::warn, "raft",
+            torn.doubtful
+                ? "dropped bytes behind the end of the log, which may be an incomplete write"
+                : "dropped an incomplete write at the end of the log; check the disk "
+                  "unless this node crashed",
+            {{"file", torn.file},
+             {"offset", torn.offset},
+             {"bytes", torn.size_bytes},
+             {"last", last},
+             {"copy", torn.copy}});
 }
 
 actor::ChildOptions permanent(const char* name) {
@@ -128,6 +154,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
   if (!opened) return failure("state store in " + options.directory, opened.error());
   state = std::move(*opened);
   if (auto incomplete = directory.check_restored(*state)) return incomplete;
+  directory_watch.start();
   trimmer.emplace(limit);
   log.info("node", "state store open",
            {{"memory_limit_bytes", limit}, {"cpus", std::uint64_t{cpus}}});
@@ -158,6 +185,8 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
   if (config.segments_grow) options.initial_segment_bytes = limits::log_segment_bytes_initial;
   options.keep_free_bytes = config.segment_bytes;
   options.creation = of.started ? storage::wal::Creation::never : storage::wal::Creation::if_absent;
+  options.watch = &directory_watch;
+  fatal.advise(damaged_log_remedy(config, of.cluster));
   LogDamage damage;
   Result<std::unique_ptr<storage::wal::SegmentLog>> opened =
       storage::wal::SegmentLog::open(files, options, &damage);
@@ -165,18 +194,19 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
     fatal.note(std::move(damage));
     return tl::unexpected<Error>(opened.error());
   }
-  if (const auto& torn = (*opened)->torn_tail()) {
-    log.warn("raft",
-             "dropped an incomplete write at the end of the log; check the disk unless this node "
-             "crashed",
-             {{"file", torn->file},
-              {"offset", torn->offset},
-              {"bytes", torn->size_bytes},
-              {"last", (*opened)->last()}});
-  }
+  if (const auto& torn = (*opened)->torn_tail()) report_torn_tail(log, *torn, (*opened)->last());
   const std::shared_ptr<LogStore> store(std::move(*opened));
   fatal.watch(store);
   return store;
+}
+
+// Safety: no orderly stop. It would write into whatever has taken the place of the files.
+void Assembly::Parts::exit_for_loss_of(const std::string& path) {
+  log.error("node",
+            "the files of this member were deleted or replaced while it ran; exiting. Put them "
+            "back, or replace the member (docs/operations/cluster.md)",
+            {{"file", path}});
+  ::_exit(exit_durability);
 }
 
 std::shared_ptr<replica::DiskBudget> Assembly::Parts::make_disk_budget() {
@@ -188,7 +218,7 @@ std::shared_ptr<replica::DiskBudget> Assembly::Parts::make_disk_budget() {
     return directory.free_bytes();
   };
   std::optional<replica::Volume> log_volume;
-  if (const std::string path = directory.log_directory(); is_other_volume(path, config.data_dir)) {
+  if (const std::string& path = directory.log_directory(); is_other_volume(path, config.data_dir)) {
     log_volume = volume(path, [this, path] { return files.free_bytes(path).value_or(UINT64_MAX); });
   }
   return std::make_shared<replica::DiskBudget>(volume(config.data_dir, free_bytes), log_volume,
@@ -537,6 +567,10 @@ bool Assembly::chosen_to_convert() const {
   return parts_->bootstrap != nullptr && parts_->bootstrap->chosen_to_convert();
 }
 
+void Assembly::exit_if_files_are_gone() {
+  parts_->directory_watch.check_all();
+}
+
 void Assembly::maintain() {
   Parts& parts = *parts_;
   parts.token_secrets->poll();
@@ -548,8 +582,8 @@ std::unique_ptr<StartFailure> Assembly::start() {
   for (const auto step :
        {&Parts::share_files, &Parts::load_certificates, &Parts::open_directory,
         &Parts::load_identity, &Parts::check_listed_addresses, &Parts::plan_bootstrap,
-        &Parts::load_secret, &Parts::open_transport, &Parts::open_state, &Parts::start_security,
-        &Parts::spawn_actors, &Parts::serve, &Parts::start_bootstrap}) {
+        &Parts::load_secret, &Parts::open_transport, &Parts::locate_log, &Parts::open_state,
+        &Parts::start_security, &Parts::spawn_actors, &Parts::serve, &Parts::start_bootstrap}) {
     if (auto failed = (parts.*step)()) return failed;
   }
   return nullptr;

@@ -46,6 +46,9 @@ class Assembly {
   [[nodiscard]] bool chosen_to_convert() const;  // see bootstrap.h
   // Call it periodically while ready(): see permission_migration.h and token_secrets.h.
   void maintain();
+  // Ends the process if the member's files were deleted or replaced. Each write checks that too;
+  // call this every now and then for a member that is idle.
+  void exit_if_files_are_gone();
 
  private:
   void hand_over();

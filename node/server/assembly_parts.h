@@ -44,6 +44,7 @@
 #include "node/server/sizing.h"
 #include "node/server/token_secrets.h"
 #include "node/storage/data_directory/data_directory.h"
+#include "node/storage/data_directory/directory_watch.h"
 #include "node/storage/rocksdb/rocksdb_state_store.h"
 
 namespace aspen {
@@ -64,6 +65,10 @@ struct Assembly::Parts {
     if (auto failed = config.may_rename ? directory.rename(config.name) : nullptr) return failed;
     return directory.load_identity(config.name);
   }
+  [[nodiscard]] std::unique_ptr<StartFailure> locate_log() {
+    return directory.locate_log(config.wal_dir, hooks != nullptr);
+  }
+  [[noreturn]] void exit_for_loss_of(const std::string& path);
   [[nodiscard]] std::unique_ptr<StartFailure> load_certificates();
   [[nodiscard]] std::unique_ptr<StartFailure> check_listed_addresses();
   [[nodiscard]] std::unique_ptr<StartFailure> load_secret();
@@ -105,6 +110,8 @@ struct Assembly::Parts {
   platform::posix::PosixEntropy entropy;
   platform::posix::PosixFileSystem files;
   data_directory::DataDirectory directory;
+  data_directory::DirectoryWatch directory_watch{
+      config.data_dir, [this](const std::string& path) { exit_for_loss_of(path); }};
   DiskGauge disk;
   platform::PrometheusTelemetry telemetry;
   observability::IncidentLog incidents{clock, telemetry, log};

@@ -45,6 +45,7 @@ Ending watch_node(Assembly& assembly, LogSink& log, const sigset_t& stop_signals
     const int signal_number =
         ::sigtimedwait(&stop_signals, nullptr, announced ? &running_poll : &starting_poll);
     if (hooks != nullptr) hooks->exit_if_replaced();
+    assembly.exit_if_files_are_gone();
     if (signal_number > 0) {
       log.info("node", "stopping", {{"signal", std::to_string(signal_number)}});
       notify_systemd("STOPPING=1");

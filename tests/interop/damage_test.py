@@ -105,7 +105,9 @@ def choose_places(directory, dice):
             with open(os.path.join(directory, path), "rb") as file:
                 content = file.read()
             if content:
-                sizes[path] = len(content.rstrip(b"\0")) or len(content)
+                # A log segment ends with a hint, behind its unused part.
+                written = content[:-72] if path.startswith("log/") else content
+                sizes[path] = len(written.rstrip(b"\0")) or len(content)
     # Tables and the log hold the data, and come three times as often.
     turns = [path for path in sizes for _ in range(3 if path.endswith((".sst", ".log")) else 1)]
     files = [turns[i % len(turns)] for i in range(PLACES)]

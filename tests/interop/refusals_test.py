@@ -82,8 +82,9 @@ def init_with_a_node_that_has_data(cluster):
     status = json.loads(told(cluster, 1, 0, "-o", "json", "cluster", "status", quiet=True).stdout)
     check("not initialised" in status["members"][0]["condition"], f"nothing changed: {status}")
     # A log of which nobody knows whose it is.
+    cluster.kill(0)
     os.remove(os.path.join(cluster.data_dir(0), "identity"))
-    cluster.restart(0)
+    cluster.start(0)
     wait_until(lambda: not cluster.alive(0), "a node without its identity does not start")
     last = cluster.log(0).splitlines()[-1]
     print(f"  aspen-node with a log and without an identity\n    = "

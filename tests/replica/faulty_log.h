@@ -1,6 +1,7 @@
 // A log store that fails as the test says, over one in memory.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -12,10 +13,11 @@ namespace aspen::replica {
 
 struct LogFaults {
   std::uint64_t purgeable_bytes = 0;
-  bool full = false;         // entries find no room; votes do
-  bool open_full = false;    // nor does the first segment
-  bool open_held = false;    // the log opened before was not let go of
-  std::optional<Code> read;  // what every read ends with
+  bool full = false;              // entries find no room; votes do
+  bool open_full = false;         // nor does the first segment
+  bool open_held = false;         // the log opened before was not let go of
+  std::optional<Code> read;       // what every read ends with
+  mutable std::size_t syncs = 0;  // since the last append
 };
 
 class FaultyLog final : public LogStore {
@@ -26,9 +28,13 @@ class FaultyLog final : public LogStore {
   [[nodiscard]] const LogRecovered& recovered() const override { return log_->recovered(); }
   [[nodiscard]] Result<void> append(const LogBatch& batch) override {
     if (faults_.full && !batch.entries.empty()) return fail(Code::no_space, "the disk is full");
+    faults_.syncs = 0;
     return log_->append(batch);
   }
-  void sync(std::function<void(Result<void>)> done) override { log_->sync(std::move(done)); }
+  void sync(std::function<void(Result<void>)> done) override {
+    ++faults_.syncs;
+    log_->sync(std::move(done));
+  }
   [[nodiscard]] Result<std::vector<Entry>> read(Index lo, Index hi,
                                                 std::uint64_t bytes_max) const override {
     if (faults_.read) return fail(*faults_.read, "for the test");

@@ -20,12 +20,17 @@ void ProcessFatal::watch(const std::shared_ptr<const LogStore>& store) {
   store_ = store;
 }
 
+void ProcessFatal::advise(std::string remedy) {
+  const std::lock_guard lock(mutex_);
+  remedy_ = std::move(remedy);
+}
+
 std::string ProcessFatal::describe_damage() const {
   const std::lock_guard lock(mutex_);
-  if (!found_.file.empty()) return describe(found_);
+  if (!found_.file.empty()) return describe(found_) + remedy_;
   const std::shared_ptr<const LogStore> store = store_.lock();
   const std::optional<LogDamage> damage = store == nullptr ? std::nullopt : store->damage();
-  return damage ? describe(*damage) : std::string();
+  return damage ? describe(*damage) + remedy_ : std::string();
 }
 
 void ProcessFatal::fail(std::string_view component, const Error& error) noexcept {

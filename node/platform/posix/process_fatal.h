@@ -23,6 +23,9 @@ class ProcessFatal : public Fatal {
   // The log in use: asked for what its reads found.
   void watch(const std::shared_ptr<const LogStore>& store);
 
+  // Goes on the sentence that describes a damaged log.
+  void advise(std::string remedy);
+
   void fail(std::string_view component, const Error& error) noexcept override;
 
   // Empty if no log is known to be damaged.
@@ -31,7 +34,8 @@ class ProcessFatal : public Fatal {
  private:
   LogSink& log_;
   mutable std::mutex mutex_;
-  LogDamage found_;                      // at the opening; no file: nothing
+  LogDamage found_;  // at the opening; no file: nothing
+  std::string remedy_;
   std::weak_ptr<const LogStore> store_;  // its actors own it
 };
 

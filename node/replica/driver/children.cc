@@ -37,7 +37,8 @@ void spawn_snapshots(Children& children, RaftActor::Context& context, const Chil
                      options.long_work_max),
       SnapshotImporter::Parts{*ports.files, ports.snapshot_directory, ports.state, ports.peers,
                               context.self(), parts.boot, parts.identity.cluster,
-                              parts.identity.self.id, parts.disk, ports.log, ports.telemetry});
+                              parts.identity.self.id, parts.disk, ports.log, ports.telemetry,
+                              ports.fatal});
 }
 
 }  // namespace

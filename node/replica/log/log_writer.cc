@@ -11,8 +11,10 @@ namespace aspen::replica {
 
 namespace {
 constexpr Duration retry_delay = std::chrono::milliseconds(50);
-// Without a write: a note for each would cost as much as the writes.
-constexpr Duration quiet_delay = std::chrono::milliseconds(20);
+// After the last write: a note for each would cost as much as the writes. The second note takes an
+// fsync, which would delay the next write of a client that only pauses.
+constexpr std::array<Duration, 2> quiet_delays{std::chrono::milliseconds(20),
+                                               std::chrono::milliseconds(200)};
 }  // namespace
 
 LogWriter::LogWriter(Parts parts)
@@ -40,17 +42,22 @@ void LogWriter::on(PurgeLog&& message, Context&) noexcept {
   log_bytes_.set(static_cast<double>(parts_.log->size_bytes()));
 }
 
-// It comes only if nothing was written since it was armed, or if something waits for it.
 void LogWriter::on(RetryWrite&&, Context&) noexcept {
   stalled_ = false;
-  if (!ended_ && durable_ == appended_ && waiting_.empty()) note_quiet();
 }
 
 void LogWriter::batch_end(Context& context) noexcept {
   if (ended_) return;
   if (!stalled_) write_waiting();
   if (!ended_ && durable_ < appended_) sync();
+  if (!ended_ && next_note_at() <= parts_.clock.now()) note_quiet();
   if (!ended_) report(context);
+}
+
+// A failure changes nothing that was acknowledged, and the next start notes the end again.
+void LogWriter::post_stop(Context&) noexcept {
+  if (ended_ || durable_ != appended_) return;
+  for (; notes_due_ > 0; --notes_due_) parts_.log->sync([](const Result<void>&) {});
 }
 
 void LogWriter::write_waiting() noexcept {
@@ -79,9 +86,10 @@ void LogWriter::sync() noexcept {
   ASPEN_ASSERT(called);
   if (ended_) return;
   durable_ = appended_;
-  unnoted_ = true;
+  synced_at_ = parts_.clock.now();
+  notes_due_ = quiet_delays.size();
   std::shift_right(recent_fsyncs_.begin(), recent_fsyncs_.end(), 1);
-  recent_fsyncs_.front() = std::chrono::duration<double>(parts_.clock.now() - start).count();
+  recent_fsyncs_.front() = std::chrono::duration<double>(synced_at_ - start).count();
   fsync_seconds_.observe(recent_fsyncs_.front());
   auto sorted = recent_fsyncs_;
   std::ranges::sort(sorted);
@@ -95,11 +103,19 @@ void LogWriter::report(Context& context) noexcept {
   if (reported_ < durable_ && parts_.raft.tell(LogDone{parts_.boot, durable_}))
     reported_ = durable_;
   const bool open = reported_ < durable_ || stalled_ || told_stalled_ != stalled_;
-  if (open || unnoted_) retry_ = context.after(open ? retry_delay : quiet_delay, RetryWrite{});
+  if (!open && notes_due_ == 0) return;
+  const Duration delay = open ? retry_delay : next_note_at() - parts_.clock.now();
+  retry_ = context.after(std::max<Duration>(delay, std::chrono::milliseconds(1)), RetryWrite{});
+}
+
+Instant LogWriter::next_note_at() const noexcept {
+  if (notes_due_ == 0) return Instant::never();
+  return synced_at_ + quiet_delays.at(quiet_delays.size() - notes_due_);
 }
 
 void LogWriter::note_quiet() noexcept {
-  if (!std::exchange(unnoted_, false)) return;
+  ASPEN_ASSERT(notes_due_ > 0 && durable_ == appended_);
+  --notes_due_;
   parts_.log->sync([this](Result<void> result) {
     if (!result) end(result.error());
   });

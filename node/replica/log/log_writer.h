@@ -1,6 +1,7 @@
 // Writes the core's log IO in the order of its ids and tells the RaftActor what is durable. What
 // arrived while the disk was busy is one append stream and one fsync: the group commit. When
-// nothing comes any more it is synced once more, so that the store may note that for a restart.
+// nothing comes any more, and at a stop, it is synced twice more: the store notes its end, and then
+// makes that note durable.
 //
 // Owner: the RaftActor, which spawns it on a worker of its own, since the disk blocks the worker.
 // Bound: replica_mailbox_max messages. A write that finds no room waits and is tried again; a
@@ -8,6 +9,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <deque>
 #include <memory>
 
@@ -37,6 +39,7 @@ class LogWriter final : public actor::Actor<LogWriter, LogWriterProtocol> {
   void on(PurgeLog&& message, Context& context) noexcept;
   void on(RetryWrite&& message, Context& context) noexcept;
   void batch_end(Context& context) noexcept;
+  void post_stop(Context& context) noexcept;
 
  private:
   struct WaitingBatch {
@@ -46,6 +49,7 @@ class LogWriter final : public actor::Actor<LogWriter, LogWriterProtocol> {
 
   void write_waiting() noexcept;
   void sync() noexcept;
+  [[nodiscard]] Instant next_note_at() const noexcept;
   void note_quiet() noexcept;
   void report(Context& context) noexcept;
   void end(const Error& error) noexcept;
@@ -61,8 +65,9 @@ class LogWriter final : public actor::Actor<LogWriter, LogWriterProtocol> {
   raft::IoId reported_;
   bool stalled_ = false;  // no room for waiting_.front()
   bool told_stalled_ = false;
-  bool unnoted_ = false;  // the store could note that all is durable
-  bool ended_ = false;    // after a durability failure
+  Instant synced_at_;
+  std::size_t notes_due_ = 0;  // syncs with nothing new that are still to come
+  bool ended_ = false;         // after a durability failure
   actor::TimerHandle retry_;
 };
 

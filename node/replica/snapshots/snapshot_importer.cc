@@ -57,6 +57,7 @@ Result<void> SnapshotImporter::pre_start(Context& context) noexcept {
 
 void SnapshotImporter::on(SnapshotReceived&& message, Context& context) noexcept {
   active_at_ = context.now();
+  failures_.heard(context.now());
   receiver_.set_applied(message.applied);
   receiver_.set_needed(message.needed);
   const auto* offer = std::get_if<snapshot::Offer>(&message.message);
@@ -153,7 +154,7 @@ void SnapshotImporter::perform(Instant now, const snapshot::KeepManifest& work) 
 void SnapshotImporter::loaded(Instant now, const Result<bool>& found) {
   if (!found) {
     parts_.log.warn(snapshot_component, "cannot receive a snapshot", {{"error", found.error()}});
-    metrics_.receive_failures.add(1);
+    count_failure(now, found.error());
     return receiver_.opened(now, tl::unexpected<Error>(found.error()));
   }
   if (!*found) return receiver_.opened(now, snapshot::PartContent{});
@@ -180,7 +181,7 @@ void SnapshotImporter::on(CheckMore&&, Context& context) noexcept {
   if (!scanned) {
     const Checking ended = *std::exchange(checking_, std::nullopt);
     parts_.log.warn(snapshot_component, "cannot receive a snapshot", {{"error", scanned.error()}});
-    metrics_.receive_failures.add(1);
+    count_failure(now, scanned.error());
     if (ended.purpose == Checking::For::opening) {
       receiver_.opened(now, tl::unexpected<Error>(scanned.error()));
     } else {
@@ -217,6 +218,7 @@ void SnapshotImporter::checked(Instant now) {
     metrics_.receive_failures.add(1);
     return receiver_.opened(now, fail(Code::no_space, "no disk space for the snapshot"));
   }
+  missing_bytes_ = missing_bytes;
   metrics_.resumed_bytes.add(static_cast<double>(total_bytes - missing_bytes));
   parts_.log.info(snapshot_component, "receiving a snapshot",
                   {{"index", part_->manifest().id.index},
@@ -254,11 +256,23 @@ void SnapshotImporter::note_room(std::string missing) {
   if (first) parts_.log.error(snapshot_component, no_room_);
 }
 
+void SnapshotImporter::count_failure(Instant now, const Error& error) {
+  metrics_.receive_failures.add(1);
+  if (!ImportFailures::is_local(error) || !failures_.failed(now, missing_bytes_)) return;
+  parts_.log.error(snapshot_component,
+                   "receiving a snapshot keeps failing on this member: check its disk and the "
+                   "permissions of its data directory, or replace the member",
+                   {{"directory", parts_.root}, {"error", error}});
+  parts_.fatal.fail(snapshot_component, Error{Code::io_error, "cannot store a snapshot"});
+}
+
 void SnapshotImporter::perform(Instant now, const snapshot::WriteChunk& work) {
   ASPEN_ASSERT(part_ != nullptr);
   const Result<void> written = part_->write(work.number, work.content.view());
-  if (!written) {
-    metrics_.receive_failures.add(1);
+  if (written) {
+    missing_bytes_ -= std::min<std::uint64_t>(missing_bytes_, work.content.size());
+  } else {
+    count_failure(now, written.error());
     if (written.error().code == Code::no_space) {
       note_room("the disk became full while receiving a snapshot of the cluster's state: " +
                 size_text(parts_.disk->snapshot_bytes_max()) +
@@ -281,6 +295,7 @@ Result<std::unique_ptr<StateView>> SnapshotImporter::open_content() {
   ASPEN_FAILPOINT("raftBeforeSaveSnap");
   if (Result<void> sealed = part_->seal(); !sealed) return tl::unexpected<Error>(sealed.error());
   auto view = parts_.state.view_checkpoint(part_->path());
+  if (!view && view.error().code == Code::io_error) return view;
   if (!view) return fail(Code::invalid_argument, view.error().what);
   const Result<kv::State> state = kv::read_state(**view);
   if (!state || state->applied != part_->manifest().id) {
@@ -300,7 +315,7 @@ void SnapshotImporter::audit_some(Instant now) {
 
 void SnapshotImporter::finished(Instant now, const Result<void>& result) {
   if (!result) {
-    metrics_.receive_failures.add(1);
+    count_failure(now, result.error());
     parts_.log.warn(snapshot_component, "a received snapshot failed verification",
                     {{"error", result.error()}});
   }
@@ -338,11 +353,14 @@ Result<void> SnapshotImporter::keep_disputed_state() {
   return {};
 }
 
-void SnapshotImporter::perform(Instant, const snapshot::InstallPart&) {
+void SnapshotImporter::perform(Instant now, const snapshot::InstallPart&) {
   ASPEN_FAILPOINT("raftAfterSaveSnap");
   Result<SnapshotArrived> arrived = arrival();
   if (!arrived) return receiver_.installed(tl::unexpected<Error>(arrived.error()));
-  if (const Result<void> kept = keep_disputed_state(); !kept) return receiver_.installed(kept);
+  if (const Result<void> kept = keep_disputed_state(); !kept) {
+    count_failure(now, kept.error());
+    return receiver_.installed(kept);
+  }
   const Result<void> told = parts_.raft.tell(std::move(*arrived));
   if (!told) return receiver_.installed(told);
   arrived_ = true;
@@ -356,13 +374,14 @@ void SnapshotImporter::on(ArrivalSettled&& message, Context& context) noexcept {
   if (message.result) {
     ASPEN_FAILPOINT("raftAfterWALRelease");
     const Duration took = context.now() - begun_;
+    failures_.installed();
     metrics_.installed.add(1);
     metrics_.restore_seconds.observe(std::chrono::duration<double>(took).count());
     parts_.log.info(snapshot_component, "installed a snapshot", {{"index", id.index}});
     // What cannot be removed now is when the next one comes.
     ASPEN_MAYBE(part_->remove());
   } else {
-    metrics_.receive_failures.add(1);
+    count_failure(context.now(), message.result.error());
     parts_.log.warn(snapshot_component, "did not install a snapshot",
                     {{"index", id.index}, {"error", message.result.error()}});
   }

@@ -1,12 +1,13 @@
 // Takes snapshots from peers: pulls their chunks into a directory of its own, checks them,
 // audits their content unless the sender has, and hands the whole to the RaftActor, which has it
 // installed and the log go on behind it. Only when that is durable the sender is told (rule P8).
-// What has arrived survives a restart of this process.
+// What has arrived survives a restart of this process. If the disk keeps failing, the process ends.
 //
 // Owner: the RaftActor, on a worker that the disk may block. Bounds: those of SnapshotReceiver; one
 // snapshot at a time.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "node/actors/runtime/actor.h"
 #include "node/base/snapshot_progress.h"
 #include "node/kv/audit.h"
+#include "node/port/fatal.h"
 #include "node/port/file_system.h"
 #include "node/port/log.h"
 #include "node/port/state_store.h"
@@ -23,6 +25,7 @@
 #include "node/replica/disk/disk_budget.h"
 #include "node/replica/peers.h"
 #include "node/replica/protocols.h"
+#include "node/replica/snapshots/import_failures.h"
 #include "node/replica/snapshots/snapshot_metrics.h"
 #include "node/storage/snapshot/part_directory.h"
 #include "node/storage/snapshot/receiver.h"
@@ -44,6 +47,7 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
     std::shared_ptr<DiskBudget> disk;
     LogSink& log;
     Telemetry& telemetry;
+    Fatal& fatal;
   };
   explicit SnapshotImporter(Parts parts);
 
@@ -77,6 +81,7 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   // `missing_bytes` more are to be written: whether there is room for them.
   [[nodiscard]] bool has_room(std::uint64_t missing_bytes);
   void note_room(std::string missing);
+  void count_failure(Instant now, const Error& error);
   void check(Checking::For purpose);
   void checked(Instant now);
   [[nodiscard]] Result<std::unique_ptr<StateView>> open_content();
@@ -102,6 +107,8 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   bool check_on_way_ = false;                // a CheckMore
   std::string no_room_;                      // as it was said last
   std::optional<SnapshotProgress> reported_;
+  ImportFailures failures_;
+  std::uint64_t missing_bytes_ = UINT64_MAX;  // of the snapshot that was opened last
   actor::TimerHandle timer_;
 };
 

@@ -308,6 +308,7 @@ Wrong check_peer_transport(const Settings& settings, NodeConfig& config) {
 Wrong check(const Settings& settings, NodeConfig& config) {
   config.name = settings["name"];
   config.data_dir = settings["data-dir"];
+  config.wal_dir = settings["wal-dir"];
   config.peer_secret_file = settings["peer-secret-file"];
   if (!settings["control-dir"].empty()) config.control_dir = settings["control-dir"];
   if (config.name.empty()) return "--name: expected the name of this member, such as n1";

@@ -60,6 +60,7 @@ struct NodeConfig {
   InitialCluster initial_cluster{};  // ignored once the node has a cluster
   // Where the control socket is. Absent: in the data directory; empty: there is none.
   std::optional<std::string> control_dir{};
+  std::string wal_dir{};  // empty: the log is in the data directory
   PeerTransport peer_transport = PeerTransport::tcp;
   std::string peer_secret_file;
   TlsFiles client_tls;

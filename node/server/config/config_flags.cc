@@ -29,6 +29,7 @@ constexpr platform::Flag flags[] = {
     {"initial-cluster-state", "new|existing",
      "existing never forms a cluster: it waits to be added", "new"},
     {"initial-cluster-token", "TEXT", "Only members with the same token form a cluster", ""},
+    {"wal-dir", "DIR", "Directory for the Raft log (default: log/ in --data-dir)", ""},
     {"control-dir", "DIR", "Directory of the control socket (default: --data-dir)", ""},
     {"peer-transport", "NAME", "tcp or quic; quic-or-tcp for a rolling change between them", "tcp"},
     {"peer-secret-file", "FILE", "Shared secret that authenticates peers", ""},

@@ -17,6 +17,7 @@
 #include "node/storage/data_directory/etcd_layout.h"
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
+#include "node/storage/data_directory/log_location.h"
 #include "node/storage/data_directory/recover.h"
 #include "node/storage/data_directory/small_file.h"
 
@@ -36,7 +37,7 @@ bool crosses_volumes(const Result<void>& renamed) {
 Adoption::Adoption(const Ports& ports, const EtcdSettings& settings)
     : ports_(ports),
       settings_(settings),
-      paths_{settings.node.data_dir, settings.wal_dir},
+      paths_{settings.node.data_dir, settings.node.wal_dir},
       config_(settings.node) {}
 
 std::unique_ptr<StartFailure> Adoption::failure_of(const Result<void>& result) const {
@@ -147,7 +148,7 @@ void Adoption::exit_if_replaced() const {
   if (!generations_ || !generations_->replaced()) return;
   ports_.log.error("node",
                    "a copy has replaced the data directory of this running member; exiting");
-  ::_exit(exit_supervision);
+  ::_exit(exit_durability);
 }
 
 Result<void> Adoption::move_roots() {
@@ -207,6 +208,10 @@ void Adoption::close() {
   if (!generations_) return;
   exit_if_replaced();
   discard_staging();
+  if (const auto linked = data_directory::link_log(ports_.files, config_.data_dir); !linked) {
+    ports_.log.warn("node", "cannot link log/ to --wal-dir; release 0.5.0 would not find the log",
+                    {{"error", linked.error()}});
+  }
   generations_->close();
 }
 

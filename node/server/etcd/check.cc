@@ -171,7 +171,7 @@ std::string describe_start(const Survey& found, const etcd_files::EtcdPaths& pat
 
 tl::expected<std::string, StartFailure> check_start(const EtcdSettings& settings, LogSink& log) {
   platform::posix::PosixFileSystem files(platform::posix::Access::read_only);
-  etcd_files::EtcdPaths paths{settings.node.data_dir, settings.wal_dir};
+  etcd_files::EtcdPaths paths{settings.node.data_dir, settings.node.wal_dir};
   paths.running = is_locked(paths.backend());
   auto found = survey(files, paths, settings);
   for (int attempt = 1; !found && paths.running && attempt < live_read_attempts; ++attempt) {
@@ -186,6 +186,9 @@ tl::expected<std::string, StartFailure> check_start(const EtcdSettings& settings
   if (found->etcd) warn_of_users(files, paths, log);
   std::string text = "The flags, certificates and keys are accepted.\n";
   text += describe_start(*found, paths);
+  if (!paths.wal_directory.empty()) {
+    text += "The log would be in " + paths.wal_directory + ".\n";
+  }
   for (const std::string& root : found->superseded) {
     text.append("It would move the superseded data in ").append(root).append(" aside.\n");
   }

@@ -12,6 +12,7 @@
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
 #include "node/storage/data_directory/layout.h"
+#include "node/storage/data_directory/log_location.h"
 #include "node/storage/wal/inspection.h"
 
 namespace aspen::etcd {
@@ -91,7 +92,7 @@ Result<void> clone_copy(FileSystem& files, const CopyRecovery& request,
 }  // namespace
 
 bool has_other_voters(FileSystem& files, const std::string& directory) {
-  const auto log = storage::wal::inspect(files, directory + "/" + data_directory::log_folder);
+  const auto log = storage::wal::inspect(files, data_directory::log_directory_of(files, directory));
   if (!log) return false;
   const std::vector<Entry>& configs = log->index.configs();
   const std::optional<Entry> newest =

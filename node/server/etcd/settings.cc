@@ -130,6 +130,7 @@ class Translation {
   }
 
   void offer_basics() {
+    if (!flags_["wal-dir"].empty()) offer("wal-dir", "wal-dir");
     for (const char* same :
          {"grpc-keepalive-min-time", "grpc-keepalive-interval", "grpc-keepalive-timeout"}) {
       offer(same, same);
@@ -428,7 +429,6 @@ class Translation {
     node.auth.certificate_logins = flags_.on("client-cert-auth");
     node.etcd_snapshots = true;
     node.may_rename = true;
-    out_.wal_dir = flags_["wal-dir"];
     out_.force_new_cluster = flags_.on("force-new-cluster");
   }
 

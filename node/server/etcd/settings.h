@@ -21,7 +21,6 @@ struct SelfSigned {
 
 struct EtcdSettings {
   config::NodeConfig node;  // its data_dir is etcd's; see generations.h for Aspen's
-  std::string wal_dir;
   bool force_new_cluster = false;
   std::string log_output;               // "stdout" or a file; empty: stderr
   std::vector<SelfSigned> self_signed;  // to create before the node starts

@@ -12,6 +12,7 @@
 #include "node/server/etcd/live_copy.h"
 #include "node/storage/data_directory/data_directory.h"
 #include "node/storage/data_directory/etcd_layout.h"
+#include "node/storage/data_directory/log_location.h"
 #include "node/storage/data_directory/small_file.h"
 
 namespace aspen::etcd {
@@ -66,7 +67,7 @@ class Surveyor {
     out_.initial = settings_.node.initial_cluster;
     for (const auto step :
          {&Surveyor::choose_root, &Surveyor::compare_with_etcd, &Surveyor::check_copy,
-          &Surveyor::check_root, &Surveyor::list_members}) {
+          &Surveyor::check_root, &Surveyor::check_log, &Surveyor::list_members}) {
       if (const auto failed = (this->*step)()) return tl::unexpected(*failed);
     }
     out_.root = root_.path;
@@ -210,6 +211,17 @@ class Surveyor {
           all_files() + " away, then " + replace_or_restore;
     }
     return failed;
+  }
+
+  // Before the fence, which would move the files of another etcd in a foreign --wal-dir.
+  Failed check_log() {
+    data_directory::LogRequest request{root_.directory, {}, paths_.wal_directory, true};
+    if (!root_.used) request.directory = root_.path + "/1";
+    if (root_.used && !root_.removed) {
+      request.identity =
+          data_directory::FileIdentityStore(files_, root_.directory).load().value_or(Identity());
+    }
+    return data_directory::check_log_location(files_, request);
   }
 
   Failed list_members() {

@@ -1,7 +1,5 @@
 #include "node/storage/data_directory/data_directory.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,6 +12,7 @@
 #include "node/kv/read_state.h"
 #include "node/storage/data_directory/aside.h"
 #include "node/storage/data_directory/etcd_layout.h"
+#include "node/storage/data_directory/log_location.h"
 #include "node/storage/data_directory/small_file.h"
 #include "node/storage/snapshot/part_directory.h"
 #include "node/storage/wal/segment_pool.h"
@@ -29,13 +28,6 @@ constexpr std::array<const char*, 3> member_folders{log_folder, state_folder, sn
 
 bool contains(const std::vector<std::string>& names, const char* name) {
   return std::find(names.begin(), names.end(), name) != names.end();
-}
-
-// Whether something is mounted at the folder, be it of the same file system.
-bool is_volume(const std::string& folder) {
-  struct statx found {};
-  const bool there = ::statx(AT_FDCWD, folder.c_str(), 0, 0, &found) == 0;
-  return there && (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
 // What to do about a directory that cannot be made or locked.
@@ -124,6 +116,16 @@ std::unique_ptr<StartFailure> DataDirectory::load_identity(const std::string& na
   return be_born(name);
 }
 
+std::unique_ptr<StartFailure> DataDirectory::locate_log(const std::string& wal_dir, bool of_etcd) {
+  ASPEN_ASSERT(!identity_.self.incarnation.empty());
+  if (auto failed = place_log(parts_.files, parts_.log, {path_, identity_, wal_dir, of_etcd})) {
+    return failed;
+  }
+  log_directory_ =
+      separate_log(parts_.files, path_, identity_.self.incarnation).value_or(under(log_folder));
+  return nullptr;
+}
+
 // Its data was on another disk, which is lost: nobody can read the log without it.
 Result<void> DataDirectory::leave_log() {
   parts_.log.warn("node", "the data of this member is gone except for its log; moved the log aside",
@@ -184,6 +186,7 @@ Result<void> DataDirectory::set_aside(const Identity& removed) {
   const std::string aside = path_ + "/removed-" + to_hex(removed.self.incarnation);
   FileSystem& files = parts_.files;
   if (Result<void> made = files.create_directory(aside); !made) return made;
+  if (Result<void> unlinked = unlink_log(files, path_); !unlinked) return unlinked;
   const Result<std::vector<std::string>> folders = files.list_directories(path_);
   if (!folders) return tl::unexpected<Error>(folders.error());
   for (const char* folder : member_folders) {
@@ -194,7 +197,8 @@ Result<void> DataDirectory::set_aside(const Identity& removed) {
   const Result<std::vector<std::string>> names = files.list(path_);
   if (!names) return tl::unexpected<Error>(names.error());
   ASPEN_ASSERT(contains(*names, identity_file));
-  for (const char* name : {plan_file, key_file, token_secrets_file, renamed_file, identity_file}) {
+  for (const char* name :
+       {plan_file, key_file, token_secrets_file, renamed_file, log_location_file, identity_file}) {
     for (const std::string& directory : {aside, path_}) {
       if (Result<void> durable = files.sync_directory(directory); !durable) return durable;
     }

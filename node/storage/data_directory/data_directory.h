@@ -45,6 +45,8 @@ class DataDirectory {
   [[nodiscard]] bool was_renamed() const;
   // Precondition: open. `name`: of the node, which its identity has to bear.
   [[nodiscard]] std::unique_ptr<StartFailure> load_identity(const std::string& name);
+  // See log_location.h. Precondition: the identity is loaded.
+  [[nodiscard]] std::unique_ptr<StartFailure> locate_log(const std::string& wal_dir, bool of_etcd);
   // The state store cannot be opened on a full disk. Spare files of the log hold nothing: they give
   // way, one by one, so that the node can vote and serve reads until there is room.
   [[nodiscard]] std::unique_ptr<StartFailure> make_room_for_state();
@@ -57,7 +59,7 @@ class DataDirectory {
   [[nodiscard]] Result<std::string> node_key(std::string_view fresh);
 
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
-  [[nodiscard]] std::string log_directory() const { return under(log_folder); }
+  [[nodiscard]] const std::string& log_directory() const noexcept { return log_directory_; }
   [[nodiscard]] std::string state_directory() const { return under(state_folder); }
   [[nodiscard]] std::string snapshot_directory() const { return under(snapshots_folder); }
   [[nodiscard]] std::uint64_t free_bytes() const {
@@ -77,6 +79,7 @@ class DataDirectory {
 
   const Parts parts_;
   const std::string path_;
+  std::string log_directory_ = under(log_folder);
   FileIdentityStore store_;
   Identity identity_;
   std::unique_ptr<FileLock> lock_;

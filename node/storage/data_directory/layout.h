@@ -10,6 +10,11 @@ inline constexpr const char* key_file = "node-key";
 inline constexpr const char* token_secrets_file = "token-secrets";
 inline constexpr const char* renamed_file = "renamed-from";
 inline constexpr const char* log_folder = "log";
+// With --wal-dir: see log_location.h and log_move.h. The owner's file is in the log's folder.
+inline constexpr const char* log_location_file = "log-location";
+inline constexpr const char* log_moving_file = "log-moving";
+inline constexpr const char* moved_log_folder = "log-moved";
+inline constexpr const char* log_owner_file = "owner";
 inline constexpr const char* state_folder = "state";
 inline constexpr const char* snapshots_folder = "snapshots";
 inline constexpr const char* control_socket = "control.sock";

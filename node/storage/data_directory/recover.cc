@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
@@ -19,8 +20,11 @@
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
 #include "node/storage/data_directory/layout.h"
+#include "node/storage/data_directory/log_location.h"
+#include "node/storage/data_directory/log_move.h"
 #include "node/storage/data_directory/small_file.h"
 #include "node/storage/wal/segment_log.h"
+#include "node/storage/wal/torn_files.h"
 
 namespace aspen::data_directory {
 
@@ -36,6 +40,7 @@ struct Held {
   std::unique_ptr<FileLock> lock;
   Identity identity;   // of the lost cluster, or of one that was recovered already
   bool begun = false;  // a recovery was cut short
+  std::optional<std::string> separate_log;  // in a --wal-dir
   bool has_log = false;
   bool had_log = false;
   bool live_copy = false;
@@ -69,9 +74,14 @@ Result<Held> hold(FileSystem& files, const std::string& directory) {
   held.identity = std::move(*identity);
   if (!held.identity.initialised())
     return fail(Code::not_found, "the directory belongs to no cluster yet");
+  if (Result<void> settled = settle_log_move(files, directory); !settled) {
+    return tl::unexpected(settled.error());
+  }
   const auto folders = files.list_directories(directory);
   if (!folders) return tl::unexpected<Error>(folders.error());
-  held.has_log = has(*folders, log_folder);
+  held.separate_log = separate_log(files, directory, held.identity.self.incarnation);
+  held.has_log =
+      held.separate_log ? has_segments(files, *held.separate_log) : has(*folders, log_folder);
   // A copy of only the identity and a state asks for a recovery without the log. Unlike the
   // directory of a member that has run, it has no folder for snapshots.
   held.had_log = held.identity.started && has(*folders, snapshots_folder);
@@ -85,7 +95,7 @@ Result<Held> hold(FileSystem& files, const std::string& directory) {
 Result<std::unique_ptr<SegmentLog>> open_log(FileSystem& files, const std::string& directory,
                                              const Held& of, LogDamage* damage = nullptr) {
   storage::wal::SegmentLogOptions options;
-  options.directory = directory + "/" + log_folder;
+  options.directory = of.separate_log.value_or(directory + "/" + log_folder);
   options.cluster = of.identity.cluster;
   options.self = of.identity.self;
   options.live_copy = of.live_copy;
@@ -104,6 +114,10 @@ Result<void> check_log_present(const Held& held, const kv::Store& store) {
                           config.find(held.identity.self.id) == nullptr &&
                           config.members.front().name == held.identity.name;
   if (taken_over) return {};
+  if (held.separate_log) {
+    return fail(Code::corrupt,
+                "the log is missing from its --wal-dir, and the state may lack its newest writes");
+  }
   return fail(Code::corrupt, "log/ is missing, and the state may lack its newest writes");
 }
 
@@ -261,7 +275,26 @@ Result<void> forget_former_log(FileSystem& files, const std::string& directory) 
   return absent ? Result<void>() : removed;
 }
 
-Result<void> abandon_log(FileSystem& files, const std::string& directory) {
+// The log's folder is deleted, but the bytes that it has dropped are to outlive it.
+Result<void> keep_torn_files(FileSystem& files, const std::string& from, const std::string& to) {
+  const std::string folder = from + "/";
+  for (const std::string& name : files.list(from).value_or(std::vector<std::string>())) {
+    if (!name.starts_with(storage::wal::torn_prefix)) continue;
+    const auto file = files.open(folder + name, OpenMode::existing);
+    if (!file) return tl::unexpected(file.error());
+    const auto kept = (*file)->size_bytes().and_then([&](std::uint64_t size_bytes) {
+      return storage::wal::keep_torn_bytes(files, to, {**file, 0, size_bytes});
+    });
+    if (!kept) return tl::unexpected(kept.error());
+  }
+  return {};
+}
+
+Result<void> abandon_log(FileSystem& files, const std::string& directory, const Held& held) {
+  const std::string log = held.separate_log.value_or(directory + "/" + log_folder);
+  if (Result<void> kept = keep_torn_files(files, log, directory); !kept) return kept;
+  // A separate log is one incarnation's, and stops counting with the new identity.
+  if (held.separate_log) return unlink_log(files, directory);
   const Result<void> moved = move_aside(files, directory, log_folder, abandoned_log_folder);
   return moved ? files.sync_directory(directory) : moved;
 }
@@ -320,7 +353,12 @@ std::string explain_damage(FileSystem& files, const std::string& directory) {
   if (held && finding.empty() && held->has_log && !open_log(files, directory, *held, &damage)) {
     finding = damage.file;
   }
-  return (finding.empty() ? "" : " (" + finding + ")") + advice;
+  if (held && finding.empty() && !held->has_log) finding = held->separate_log.value_or("");
+  const char* const last_resort =
+      damage.offset == 0 ? ""
+                         : ". To give up the writes behind damage in the newest log segment, run "
+                           "`aspenctl recover` with --give-up and --drop-damaged-tail";
+  return (finding.empty() ? "" : " (" + finding + ")") + advice + last_resort;
 }
 
 Result<Recovered> recover(FileSystem& files, Entropy& entropy, const RecoverRequest& request) {
@@ -364,7 +402,7 @@ Result<Recovered> recover(FileSystem& files, Entropy& entropy, const RecoverRequ
     return tl::unexpected<Error>(kept.error());
   }
   if (held->has_log) {
-    if (Result<void> gone = abandon_log(files, directory); !gone) {
+    if (Result<void> gone = abandon_log(files, directory, *held); !gone) {
       return tl::unexpected<Error>(gone.error());
     }
   }
@@ -372,6 +410,7 @@ Result<Recovered> recover(FileSystem& files, Entropy& entropy, const RecoverRequ
   if (Result<void> saved = identities.save(founded->identity); !saved) {
     return tl::unexpected<Error>(saved.error());
   }
+  if (held->separate_log) drop_separate_log(files, directory, *held->separate_log);
   clear_remains(files, directory);
   const Identity& identity = founded->identity;
   return Recovered{identity.cluster, identity.self,     identity.name,        founded->config.id,

@@ -51,10 +51,17 @@ struct SegmentHeader {
 enum class RecordKind : std::uint8_t {
   batch = 1,  // reset, truncation, hard state and entries of one append, each of them optional
   mark = 2,   // purge mark, with what lived in the purged segments copied forward
-  // Says at the log's end how far it is durable. It is no part of the chain and never synced for
-  // its own sake: the next record overwrites it.
+  // Says how far the log is durable, and is no part of the chain. One stands behind the last
+  // record, where the next record overwrites it. Another stands at records_end() and is synced.
   hint = 3,
 };
+
+inline constexpr std::uint64_t hint_bytes = record_header_bytes + aligned(8);
+
+// Up to here records may stand; a hint always fits behind them.
+[[nodiscard]] constexpr std::uint64_t records_end(std::uint64_t segment_bytes) noexcept {
+  return segment_bytes - hint_bytes;
+}
 
 struct RecordHeader {
   std::uint64_t checksum = 0;

@@ -7,6 +7,7 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
+#include "node/storage/wal/torn_files.h"
 
 namespace aspen::storage::wal {
 namespace {
@@ -108,6 +109,8 @@ class Scanner {
   Result<void> check_tail(const Found& found, SegmentReader& reader);
   void prove(std::uint64_t synced);
   Result<void> apply_mark();
+  Result<std::uint64_t> doubtful_bytes();
+  Result<void> keep_tail();
   Result<void> settle();
   tl::unexpected<Error> damaged(const std::string& path, std::uint64_t offset, const char* what);
   tl::unexpected<Error> missing(std::uint64_t generation) {
@@ -129,6 +132,7 @@ class Scanner {
   std::uint64_t remnant_end_ = 0;  // of old records behind the tail
   bool reached_tail_ = false;
   bool torn_ = false;
+  bool hint_at_tail_ = false;  // so no write has begun there
 };
 
 tl::unexpected<Error> Scanner::damaged(const std::string& path, std::uint64_t offset,
@@ -141,9 +145,7 @@ Result<Recovery> Scanner::run() {
   if (auto opened = open_all(); !opened) return tl::unexpected(opened.error());
   if (found_.empty()) return std::move(recovery_);
   if (auto scanned = scan_all(); !scanned) return tl::unexpected(scanned.error());
-  if (torn_) {
-    recovery_.torn = {found_.back().path, recovery_.tail, remnant_end_ - recovery_.tail};
-  }
+  if (auto kept = keep_tail(); !kept) return tl::unexpected(kept.error());
   if (auto settled = settle(); !settled) return tl::unexpected(settled.error());
   return std::move(recovery_);
 }
@@ -294,7 +296,7 @@ Result<void> Scanner::scan(std::size_t number) {
   if (reader.end() != end) return damaged(found.path, reader.end(), "a segment is truncated");
   if (!newest) return {};
   reached_tail_ = true;
-  return options_.live_copy ? Result<void>() : check_tail(found, reader);
+  return check_tail(found, reader);
 }
 
 void Scanner::prove(std::uint64_t synced) {
@@ -377,10 +379,11 @@ Result<void> Scanner::check_tail(const Found& found, SegmentReader& reader) {
     const auto header =
         find_record(part->view().substr(skipped), at, found.header.generation, salt);
     if (!header) continue;
-    if (header->synced > tail) {
+    if (header->synced > tail && !options_.live_copy) {
       return damaged(found.path, tail, "a synced record is damaged");
     }
-    prove(header->synced);
+    prove(std::min(header->synced, tail));
+    if (at != tail && at == records_end(found.header.segment_bytes)) break;  // that hint stays
     remnant_end_ = std::max(remnant_end_, std::min(at + header->record_bytes(), reader.end()));
     if (header->kind != RecordKind::hint) torn_ = true;
     if (at != tail || header->kind != RecordKind::hint) continue;
@@ -389,7 +392,8 @@ Result<void> Scanner::check_tail(const Found& found, SegmentReader& reader) {
     if (!record_intact(*header, record->view(), salt)) continue;
     auto successor = decode_hint(record->view().substr(record_header_bytes, header->body_bytes));
     if (!successor) return damaged(found.path, at, successor.error().what);
-    if (*successor != 0) return missing(*successor);
+    if (*successor != 0 && !options_.live_copy) return missing(*successor);
+    hint_at_tail_ = true;
   }
   return {};
 }
@@ -417,6 +421,48 @@ Result<void> Scanner::apply_mark() {
   return {};
 }
 
+// Damage to the last record's header leaves nothing that is known as a record. Without a hint at
+// the tail, all bytes up to the last one that is not zero may be such a record.
+Result<std::uint64_t> Scanner::doubtful_bytes() {
+  const Found& newest = found_.back();
+  const std::uint64_t tail = recovery_.tail;
+  const std::uint64_t end = std::min<std::uint64_t>(records_end(newest.header.segment_bytes),
+                                                    tail + limits::log_record_bytes_max);
+  // Where no record fits, the two hints overlap.
+  if (hint_at_tail_ || end <= tail + hint_bytes) return 0;
+  SegmentReader reader(*newest.file, end);
+  std::uint64_t size_bytes = 0;
+  for (std::uint64_t at = tail; at < end; at += limits::log_read_bytes) {
+    const auto part = reader.exactly(at, limits::log_read_bytes);
+    if (!part) return tl::unexpected(part.error());
+    const std::size_t last = part->view().find_last_not_of('\0');
+    if (last != std::string_view::npos) size_bytes = at + last + 1 - tail;
+  }
+  return size_bytes;
+}
+
+// On a full disk, spare segments give way to a torn record, but not to doubtful bytes.
+Result<void> Scanner::keep_tail() {
+  const Found& newest = found_.back();
+  const Result<std::uint64_t> size_bytes = torn_ ? remnant_end_ - recovery_.tail : doubtful_bytes();
+  if (!size_bytes) return tl::unexpected(size_bytes.error());
+  if (*size_bytes == 0) return {};
+  for (;;) {
+    auto copy =
+        keep_torn_bytes(files_, options_.directory, {*newest.file, recovery_.tail, *size_bytes});
+    if (copy) {
+      recovery_.torn = {newest.path, recovery_.tail, *size_bytes, std::move(*copy), !torn_};
+      return {};
+    }
+    const bool full = copy.error().code == Code::no_space;
+    if (full && !torn_) return {};
+    if (!full || recovery_.spares.empty()) return tl::unexpected(copy.error());
+    auto removed = files_.remove(options_.directory + "/" + recovery_.spares.back());
+    if (!removed) return removed;
+    recovery_.spares.pop_back();
+  }
+}
+
 // A process may have died before it synced, and what it wrote is still only in the kernel's
 // memory: what is reported as recovered counts as durable from now on. If a sync failed, the kernel
 // takes what it could not write for written, and only writing it again brings it to the disk.
@@ -428,7 +474,7 @@ Result<void> Scanner::settle() {
     if (auto written = newest.file->write(proven_, parts); !written) return written;
     unproven_.clear();
   }
-  if (remnant_end_ > recovery_.tail) {
+  if (remnant_end_ > recovery_.tail && !options_.live_copy) {
     // An old record behind the tail could become part of the chain again, if the new one before it
     // happened to be equal to the lost one.
     const std::uint64_t size_bytes = remnant_end_ - recovery_.tail;

@@ -25,7 +25,8 @@ struct Recovery {
 };
 
 // Everything found is durable when it returns, and nothing that could be taken for a record stands
-// behind the tail. Possible errors: those of SegmentLog::open.
+// behind the tail, except for the hint at the segment's end. Possible errors: those of
+// SegmentLog::open.
 [[nodiscard]] Result<Recovery> recover(FileSystem& files, const SegmentLogOptions& options,
                                        LogDamage& damage);
 

@@ -12,13 +12,6 @@
 namespace aspen::storage::wal {
 namespace {
 
-constexpr std::uint64_t hint_bytes = record_header_bytes + aligned(8);
-
-// Up to here records may stand; a hint always fits behind them.
-std::uint64_t records_end(std::uint64_t segment_bytes) noexcept {
-  return segment_bytes - hint_bytes;
-}
-
 std::uint64_t margin_of(std::uint64_t segment_bytes) noexcept {
   return std::min(limits::log_margin_bytes, segment_bytes / 4);
 }
@@ -80,9 +73,14 @@ SegmentLog::SegmentLog(FileSystem& files, SegmentLogOptions options, Recovery re
                     .keep_free_bytes = options_.keep_free_bytes,
                     .preparation = options_.preparation}) {
   if (!segments_.empty()) salt_ = segment_salt(options_.self, segments_.back().generation);
+  if (options_.watch == nullptr) return;
+  for (const LiveSegment& each : segments_) options_.watch->add(segment_path(each));
 }
 
-SegmentLog::~SegmentLog() = default;
+SegmentLog::~SegmentLog() {
+  if (options_.watch == nullptr) return;
+  for (const LiveSegment& each : segments_) options_.watch->forget(segment_path(each));
+}
 
 Result<std::unique_ptr<SegmentLog>> SegmentLog::open(FileSystem& files, SegmentLogOptions options,
                                                      LogDamage* damage) {
@@ -120,8 +118,9 @@ Result<void> SegmentLog::start(const std::vector<std::string>& spares) {
   pool_.start();
   pool_.recycle(std::exchange(obsolete_, {}));
   if (!segments_.empty()) {
-    write_hint(segments_.back(), 0);
-    return check();
+    if (options_.live_copy) return {};
+    write_hint(tail_, 0);
+    return record_end();
   }
   auto taken = pool_.take(1, Reserve::use);
   if (!taken) return tl::unexpected(taken.error());
@@ -295,24 +294,37 @@ Result<void> SegmentLog::begin_segment(Spare spare) {
   if (done) done = files_.rename(path(spare.name), path(segment_name(header.generation)));
   if (done) done = files_.sync_directory(options_.directory);
   if (!done) return poison(done.error());
-  if (!segments_.empty()) write_hint(segments_.back(), header.generation);
+  if (!segments_.empty()) write_hint(tail_, header.generation);
+  if (options_.watch != nullptr) options_.watch->add(path(segment_name(header.generation)));
   const std::lock_guard lock(mutex_);
   segments_.push_back({header.generation, std::move(spare.file), header.segment_bytes});
   salt_ = segment_salt(options_.self, header.generation);
   tail_ = header_block_bytes;
   synced_ = tail_;
+  recorded_end_ = tail_;
   return check();
 }
 
 // A failure poisons the store and shows at the next call.
-void SegmentLog::write_hint(const LiveSegment& segment, std::uint64_t successor) {
-  ASPEN_ASSERT(tail_ + hint_bytes <= segment.segment_bytes);
+void SegmentLog::write_hint(std::uint64_t offset, std::uint64_t successor) {
+  const LiveSegment& segment = segments_.back();
+  ASPEN_ASSERT(tail_ <= offset && offset + hint_bytes <= segment.segment_bytes);
   ASPEN_ASSERT(synced_ == tail_);
-  const EncodedRecord& record =
-      encoder_.body(next_header(RecordKind::hint), encode_hint(successor), salt_);
+  RecordHeader header = next_header(RecordKind::hint);
+  header.offset = offset;
+  const EncodedRecord& record = encoder_.body(header, encode_hint(successor), salt_);
   ASPEN_ASSERT(record.record_bytes == hint_bytes);
-  auto written = segment.file->write(tail_, record.parts);
+  auto written = segment.file->write(offset, record.parts);
   if (!written && written.error().code != Code::no_space) poisoned_ = true;
+}
+
+// Far from the last record, so that one bad sector does not take both. Safety: the hint is true
+// before it is written, and one that a crash tears fails its checksum and says nothing.
+Result<void> SegmentLog::record_end() {
+  if (std::exchange(recorded_end_, tail_) == tail_) return check();
+  write_hint(records_end(segments_.back().segment_bytes), 0);
+  if (auto synced = segments_.back().file->sync(); !synced) return poison(synced.error());
+  return check();
 }
 
 Result<void> SegmentLog::sync_now() {
@@ -320,6 +332,9 @@ Result<void> SegmentLog::sync_now() {
   ASPEN_FAILPOINT("walBeforeSync");
   if (auto synced = segments_.back().file->sync(); !synced) return poison(synced.error());
   ASPEN_FAILPOINT("walAfterSync");
+  if (options_.watch != nullptr && !options_.watch->confirm(segment_path(segments_.back()))) {
+    return poison(Error{Code::io_error, "the files of this member were deleted or replaced"});
+  }
   synced_ = tail_;
   if (reset_generation_ == 0) return {};
   const std::uint64_t oldest = std::exchange(reset_generation_, 0);
@@ -338,6 +353,9 @@ void SegmentLog::release(std::size_t count) {
       segments_.pop_front();
     }
   }
+  for (const std::string& name : names) {
+    if (options_.watch != nullptr) options_.watch->forget(path(name));
+  }
   pool_.recycle(std::move(names));
 }
 
@@ -347,7 +365,8 @@ void SegmentLog::sync(std::function<void(Result<void>)> done) {
     hinted_ = false;  // the next record will say how far the log is durable
     return done(sync_now());
   }
-  if (!std::exchange(hinted_, true)) write_hint(segments_.back(), 0);
+  if (std::exchange(hinted_, true)) return done(record_end());
+  write_hint(tail_, 0);
   done(check());
 }
 
@@ -372,7 +391,7 @@ Result<void> SegmentLog::purge(Index through) {
   }
   if (auto written = write_mark(mark); !written) return written;
   if (auto synced = sync_now(); !synced) return synced;
-  write_hint(segments_.back(), 0);
+  write_hint(tail_, 0);
   {
     const std::lock_guard lock(mutex_);
     index_.purge(mark.purged);
@@ -446,6 +465,10 @@ LogSpace SegmentLog::space() const {
 std::optional<LogDamage> SegmentLog::damage() const {
   const std::lock_guard lock(mutex_);
   return damage_;
+}
+
+std::string SegmentLog::segment_path(const LiveSegment& segment) const {
+  return path(segment_name(segment.generation));
 }
 
 std::string SegmentLog::path(const std::string& name) const {

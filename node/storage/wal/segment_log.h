@@ -4,12 +4,11 @@
 // truncations and purge marks in the order of the calls (format.h).
 //
 // Recovery verifies the whole chain. What follows the last intact record is either torn, i.e. part
-// of the writes after the last sync, and is dropped (torn_tail); or damage, when anything shows
-// that it had been synced: a later record or hint that says so, or a later segment. Damage and loss
-// of what was acknowledged are never repaired here (rule P13). The one blind spot: when the last
-// sync's records are damaged together with the hint behind them, or the machine lost power before
-// that hint reached the disk, damage looks like a torn tail. What the state machine has applied
-// tells: it must not be ahead of last().
+// of the writes after the last sync, and is copied and dropped (torn_tail); or damage, when
+// anything shows that it had been synced: a later record or hint that says so, or a later segment.
+// Damage and loss of what was acknowledged are never repaired here (rule P13). The one blind spot:
+// after a crash between the last sync and its hints, damage to that sync's records looks like a
+// torn tail. What the state machine has applied tells: it must not be ahead of last().
 //
 // Owner and thread: as node/port/log_store.h says; append, sync and purge come from one thread (a
 // log writer's own, as they block), read, last, size_bytes and damage from any. sync calls `done`
@@ -32,6 +31,7 @@
 #include "node/storage/wal/entry_index.h"
 #include "node/storage/wal/format.h"
 #include "node/storage/wal/segment_pool.h"
+#include "node/storage/wal/segment_watch.h"
 
 namespace aspen::storage::wal {
 
@@ -54,9 +54,10 @@ struct SegmentLogOptions {
   Preparation preparation = Preparation::background;
   // Segments begin at this size and grow with the log, up to segment_bytes. 0: they do not grow.
   std::uint64_t initial_segment_bytes = 0;
-  // The files were copied while they were written, so any end of the newest segment counts as torn.
-  // Safety: no member may vote on such a log.
+  // The files were copied while they were written, or a loss is accepted: any end of the newest
+  // segment counts as torn, and stays as it is. Safety: no member may vote on such a log.
   bool live_copy = false;
+  SegmentWatch* watch = nullptr;  // null: the files are trusted to stay
 };
 
 // An open segment. Only the file's content changes.
@@ -71,6 +72,9 @@ struct TornTail {
   std::string file;
   std::uint64_t offset = 0;
   std::uint64_t size_bytes = 0;  // to the end of the last record whose header is intact
+  std::string copy{};            // the path of a file with these bytes
+  // No header is intact, so the bytes may also be what a recycled segment held before.
+  bool doubtful = false;
 };
 
 struct Recovery;
@@ -79,8 +83,9 @@ class SegmentLog final : public LogStore {
  public:
   // Recovers what the directory holds, makes it durable and begins an empty log if there is none.
   // Blocks while it reads all segments. Possible errors: corrupt (with `damage` filled in),
-  // unsupported (newer format), wrong_cluster, wrong_incarnation, no_space (no first segment),
-  // io_error, invalid_argument (segment_bytes), unavailable (the directory's log is open already).
+  // unsupported (newer format), wrong_cluster, wrong_incarnation, no_space (for the first segment
+  // or the copy of a torn tail), io_error, invalid_argument (segment_bytes), unavailable (the
+  // directory's log is open already).
   [[nodiscard]] static Result<std::unique_ptr<SegmentLog>> open(FileSystem& files,
                                                                 SegmentLogOptions options,
                                                                 LogDamage* damage = nullptr);
@@ -91,6 +96,8 @@ class SegmentLog final : public LogStore {
   [[nodiscard]] const std::optional<TornTail>& torn_tail() const noexcept { return torn_tail_; }
   [[nodiscard]] const LogRecovered& recovered() const override { return recovered_; }
   [[nodiscard]] Result<void> append(const LogBatch& batch) override;
+  // With nothing new, the first call writes the hint behind the last record, and the second one
+  // writes and syncs the hint at the segment's end.
   void sync(std::function<void(Result<void>)> done) override;
   [[nodiscard]] Result<std::vector<Entry>> read(Index lo, Index hi,
                                                 std::uint64_t bytes_max) const override;
@@ -121,7 +128,8 @@ class SegmentLog final : public LogStore {
   [[nodiscard]] Result<void> append_chunk(const LogBatch& state, const Chunk& chunk);
   [[nodiscard]] Result<void> write_record(const EncodedRecord& record);
   [[nodiscard]] Result<void> begin_segment(Spare spare);
-  void write_hint(const LiveSegment& segment, std::uint64_t successor);
+  void write_hint(std::uint64_t offset, std::uint64_t successor);
+  [[nodiscard]] Result<void> record_end();
   [[nodiscard]] Result<void> sync_now();
   // Gives the oldest segments back. Precondition: recovery can do without them, durably.
   void release(std::size_t count);
@@ -136,6 +144,7 @@ class SegmentLog final : public LogStore {
   [[nodiscard]] Result<void> read_run(const ReadRun& run, std::vector<Entry>& out) const;
   [[nodiscard]] tl::unexpected<Error> read_damaged(const ReadRun& run, std::uint64_t offset) const;
   [[nodiscard]] tl::unexpected<Error> read_failed(const ReadRun& run, const Error& error) const;
+  [[nodiscard]] std::string segment_path(const LiveSegment& segment) const;
   [[nodiscard]] std::string path(const std::string& name) const;
 
   std::unique_ptr<FileLock> lock_;  // first: nobody else opens the log before all else has ended
@@ -147,11 +156,12 @@ class SegmentLog final : public LogStore {
   // ---- of the writer's thread
   RecordEncoder encoder_;
   HardState hard_state_;
-  std::uint64_t chain_ = 0;             // checksum of the last record
-  std::uint64_t salt_ = 0;              // of the newest segment
-  std::uint64_t synced_ = 0;            // in the newest segment
-  bool hinted_ = false;                 // that all is durable; or the next record will say it
-  std::uint64_t reset_generation_ = 0;  // of a reset that is not durable yet, else 0
+  std::uint64_t chain_ = 0;   // checksum of the last record
+  std::uint64_t salt_ = 0;    // of the newest segment
+  std::uint64_t synced_ = 0;  // in the newest segment
+  bool hinted_ = false;       // that all is durable; or the next record will say it
+  std::uint64_t recorded_end_ = header_block_bytes;  // by the hint at the newest segment's end
+  std::uint64_t reset_generation_ = 0;               // of a reset that is not durable yet, else 0
   std::vector<std::string> obsolete_;
 
   mutable std::atomic<bool> poisoned_ = false;

@@ -140,7 +140,8 @@ class FillDisk(Operation):
 def damage(path, position):
     """Inverts a byte, at a fraction of the written part; returns the new content."""
     content = bytearray(path.read_bytes())
-    offset = int(len(content.rstrip(b"\0")) * position)
+    written = content[:-72] if path.suffix == ".log" else content  # without a segment's last hint
+    offset = int(len(written.rstrip(b"\0")) * position)
     content[offset] ^= 0xFF
     with open(path, "r+b") as file:
         os.pwrite(file.fileno(), content[offset : offset + 1], offset)
@@ -181,7 +182,6 @@ class DamageLog(Operation):
     def draw(self, dice, state):
         self.node, self.position = dice.choice(state.members), dice.randrange(100) / 100
         self.file = dice.choice(("log/0*.log", "log/0*.log", "identity"))
-        # Damage to the last write drops it, which is safe only while the others stay up.
         return ALL_NODES
 
     def apply(self, run):

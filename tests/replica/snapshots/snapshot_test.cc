@@ -5,6 +5,7 @@
 
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/errors.h"
+#include "node/replica/snapshots/import_failures.h"
 #include "node/wire/snapshot_codec.h"
 #include "tests/replica/sim_cluster.h"
 
@@ -93,6 +94,37 @@ TEST_F(Snapshots, BringUpAMemberThatNeedsWhatIsPurged) {
   expect_equal();
   EXPECT_TRUE(behind().files.list_directories("snapshots").value().empty());
   EXPECT_TRUE(behind().files.list("snapshots").value().empty());
+}
+
+TEST_F(Snapshots, AMemberWhoseDiskKeepsFailingEndsButNotOneWhoseDiskIsFull) {
+  leave_behind();
+  Code error = Code::no_space;
+  on_other = on_chunk = [&](NodeId) {
+    behind().files.fail_at(behind().files.operations() + 1, error);
+    return false;
+  };
+  cluster.heal();
+  cluster.run_for(seconds(60));
+  ASSERT_FALSE(caught_up());
+  error = Code::io_error;
+  cluster.run_for(seconds(20));
+  EXPECT_TRUE(behind().fatal.errors.empty());
+  ASSERT_TRUE(cluster.run_until([this] { return !behind().fatal.errors.empty(); }));
+  EXPECT_EQ(behind().fatal.errors.front().code, Code::io_error);
+  on_other = on_chunk = nullptr;
+}
+
+TEST(ImportFailures, ProgressAndSilenceBeginTheCountAgain) {
+  ImportFailures failures;
+  Instant now;
+  for (std::uint64_t missing = 10; missing > 0; --missing) {
+    EXPECT_FALSE(failures.failed(now = now + seconds(20), missing));
+  }
+  EXPECT_FALSE(failures.failed(now = now + seconds(20), 1));
+  failures.heard(now = now + seconds(600));
+  EXPECT_FALSE(failures.failed(now, 1));
+  EXPECT_FALSE(failures.failed(now = now + seconds(20), 9));
+  EXPECT_TRUE(failures.failed(now + seconds(20), 1));
 }
 
 // Goal: whoever runs it learns why, clients go elsewhere, and no line is written again and again.

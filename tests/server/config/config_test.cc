@@ -287,7 +287,7 @@ TEST(Config, FlagsOfEtcdGetTheirCounterpart) {
   const std::pair<const char*, const char*> cases[] = {
       {"--client-crl-file=a", "use --client-tls-crl"},
       {"--listen-client-urls=http://a:1", "use --listen-client"},
-      {"--wal-dir=a", "remove the setting"},
+      {"--max-wals=5", "remove the setting"},
       {"--experimental-anything", "remove the setting"},
   };
   for (const auto& [flag, says] : cases) {

@@ -19,6 +19,7 @@ foreach(program node etcd)
   aspen_python_test(missing_files_upgraded_${program}_test LABEL interop EXTENDED TIMEOUT 600
                     NEEDS aspen-${program} SCRIPT missing_files_test.py aspen-${program} 135ce28)
 endforeach()
+aspen_python_test(log_files_test LABEL interop NEEDS aspen-etcd aspen-node aspenctl)
 aspen_python_test(restored_join_test LABEL interop NEEDS aspen-etcd aspen-node aspenctl)
 aspen_python_test(etcd_security_test LABEL interop NEEDS aspen-etcd SCRIPT security_test.py)
 aspen_python_test(etcd_trust_test LABEL interop NEEDS aspen-etcd aspenctl

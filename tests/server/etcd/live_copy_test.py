@@ -55,7 +55,7 @@ class LiveCopy(MembersTest):
         self.one.put("k", "lost")
         lost = self.one.put("k", "lost too")
         self.roll_back()
-        self.assertEqual(self.one.wait_exit(), 5)
+        self.assertEqual(self.one.wait_exit(), 4)
         self.serves_the_copy()
         bumped = self.one.put("later", "1")
         self.assertGreater(bumped, lost)

@@ -6,7 +6,6 @@
 
 #include <filesystem>
 
-#include "node/backup/file_system_decorator.h"
 #include "node/history/revision_bump.h"
 #include "node/kv/layout.h"
 #include "node/platform/posix/entropy.h"
@@ -17,6 +16,7 @@
 #include "node/storage/snapshot/part_directory.h"
 #include "node/storage/wal/segment_log.h"
 #include "tests/kv/machine.h"
+#include "tests/storage/data_directory/dying_files.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::data_directory {
@@ -28,35 +28,6 @@ constexpr ClusterId lost_cluster{5};
 constexpr ClusterId new_cluster{6};
 constexpr std::uint64_t entries = 20;  // a configuration, and a new value of one key each
 constexpr std::uint64_t applied = 7;   // of them
-
-// Lets so many changes through, and then no more: as if the process had been killed there.
-class DyingFiles final : public backup::FileSystemDecorator {
- public:
-  DyingFiles(FileSystem& files, int changes) : FileSystemDecorator(files), left_(changes) {}
-  [[nodiscard]] bool died() const { return left_ < 0; }
-
-  Result<void> rename(const std::string& from, const std::string& to) override {
-    return alive() ? FileSystemDecorator::rename(from, to) : killed();
-  }
-  Result<void> remove(const std::string& path) override {
-    return alive() ? FileSystemDecorator::remove(path) : killed();
-  }
-  Result<void> remove_directory(const std::string& path) override {
-    return alive() ? FileSystemDecorator::remove_directory(path) : killed();
-  }
-  Result<void> sync_directory(const std::string& path) override {
-    return alive() ? FileSystemDecorator::sync_directory(path) : killed();
-  }
-
- private:
-  static Result<void> killed() { return fail(Code::io_error, "killed"); }
-  bool alive() {
-    if (left_ >= 0) --left_;
-    return !died();
-  }
-
-  int left_;
-};
 
 Member member(std::uint64_t id, const std::string& name) {
   Member out;

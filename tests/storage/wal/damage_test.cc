@@ -368,6 +368,7 @@ TEST_F(SegmentLogDamage, ATornTailIsReportedOnceWithItsSize) {
   EXPECT_EQ(torn.file, path);
   EXPECT_EQ(torn.offset, begin);
   EXPECT_EQ(torn.size_bytes, records.back() - begin);
+  EXPECT_EQ(files_.content(torn.copy).size(), torn.size_bytes);
   EXPECT_FALSE(open_sound(files_)->torn_tail());
 }
 

@@ -94,6 +94,7 @@ TEST(SegmentLog, ABatchIsOneWriteAndOneSync) {
               2U);
   }
   EXPECT_EQ(operations_of(sync), 1U);
+  EXPECT_EQ(operations_of(sync), 2U);
   EXPECT_EQ(operations_of(sync), 0U);
 }
 

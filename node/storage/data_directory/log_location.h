@@ -1,0 +1,58 @@
+// Where a member's log is: in `log/`, or with --wal-dir in `aspen-log-<incarnation>` below that
+// directory. The file `log-location` names such a folder, and the folder's file `owner` names the
+// data directory. Each incarnation has a folder of its own, so a start never replaces another
+// member's log, nor etcd's files in the same --wal-dir.
+//
+// Release 0.5.0 knows only `log/`. A symbolic link of that name leads it to the folder; without
+// the link it refuses to start, because the log is missing.
+//
+// Thread: any, with the data directory locked unless a function only reads. Calls block.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "node/base/identity.h"
+#include "node/base/start_failure.h"
+#include "node/port/file_system.h"
+#include "node/port/log.h"
+
+namespace aspen::data_directory {
+
+// The folder in a --wal-dir that the directory records for this member. Only reads.
+[[nodiscard]] std::optional<std::string> separate_log(FileSystem& files,
+                                                      const std::string& directory,
+                                                      const Incarnation& of);
+// That folder or `log/`, for the member whose identity is in the directory. Only reads.
+[[nodiscard]] std::string log_directory_of(FileSystem& files, const std::string& directory);
+
+struct LogRequest {
+  std::string directory;  // the data directory; it need not exist for check_log_location()
+  Identity identity;      // of its member; empty for one that is still to be born
+  std::string wal_dir;    // empty: the flag is not given
+  // etcd's tools wipe a member without its --wal-dir, and kubeadm cannot copy a running member's
+  // directory that has a link to a folder.
+  bool of_etcd = false;
+};
+
+// Refuses a --wal-dir that is forgotten, changed, unmounted or another member's. Only reads.
+[[nodiscard]] std::unique_ptr<StartFailure> check_log_location(FileSystem& files,
+                                                               const LogRequest& request);
+// After the same check, records the location and moves a log in `log/` there. A move that was cut
+// short is begun again.
+[[nodiscard]] std::unique_ptr<StartFailure> place_log(FileSystem& files, LogSink& log,
+                                                      const LogRequest& request);
+
+// Make and remove the link for release 0.5.0. A link that a user has made stays.
+[[nodiscard]] Result<void> link_log(FileSystem& files, const std::string& directory);
+[[nodiscard]] Result<void> unlink_log(FileSystem& files, const std::string& directory);
+
+// For a log that the directory's new identity does not need. It is deleted only if it is the
+// directory's own: a copy of a data directory names the log of its original.
+void drop_separate_log(FileSystem& files, const std::string& directory, const std::string& folder);
+
+// What the user passes as --data-dir for this directory, as an absolute path.
+[[nodiscard]] std::string data_dir_flag_of(const std::string& directory);
+
+}  // namespace aspen::data_directory

@@ -1,0 +1,28 @@
+// Copies of what recovery drops from the end of the log: `torn-<number>-<checksum>` in the log's
+// directory. Only people read them. Runs before the log has any thread, and blocks.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "node/port/file_system.h"
+
+namespace aspen::storage::wal {
+
+inline constexpr std::string_view torn_prefix = "torn-";
+inline constexpr std::size_t torn_files_max = 8;  // the oldest ones are deleted
+
+struct FileRange {
+  const File& file;
+  std::uint64_t offset = 0;
+  std::uint64_t size_bytes = 0;
+};
+
+// The path of a durable copy; the newest file if that has the same bytes. Possible errors: those of
+// the file system. No partial copy stays.
+[[nodiscard]] Result<std::string> keep_torn_bytes(FileSystem& files, const std::string& directory,
+                                                  const FileRange& range);
+
+}  // namespace aspen::storage::wal
