@@ -132,7 +132,7 @@ def roll(world):
 
 
 def lose_disk(world):
-    """A follower's, while its process is down."""
+    """A follower's, while its process runs."""
     status = world.cluster(NAME)["status"]
     ids = {member["name"]: member["nodeId"] for member in status["members"]}
     victim = next(name for name in sorted(ids) if name != status["leader"])

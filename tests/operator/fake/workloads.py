@@ -275,14 +275,11 @@ class Workloads:
         return volume and os.path.join(self.folder, "volumes", volume)
 
     def wipe(self, space, name):
-        """A process ends from one moment to the next, and its volume is empty when it is back."""
-        for pod in list(self.pods.values()):
-            if (pod.space, pod.name) == (space, name) and pod.process is not None:
-                pod.process.kill()
-                pod.process.wait()
+        """Empties a pod's volume under its running process, which has to notice that itself."""
         volume = self.path_of_claim(space, f"data-{name}")
-        shutil.rmtree(volume)
-        os.mkdir(volume)
+        os.rename(volume, volume + ".wiped")
+        os.makedirs(volume, exist_ok=True)
+        shutil.rmtree(volume + ".wiped")
 
     def _run(self):
         while not self.stopped.is_set():
