@@ -152,7 +152,7 @@ class LogSurvey {
     for (const std::string& folder :
          {own + log_folder, own + state_folder, own + snapshots_folder, home_ + etcd_root}) {
       if (!given.starts_with(folder + "/")) continue;
-      return refuse(exit_usage, "Aspen manages " + folder + ": choose a directory outside it");
+      return refuse(exit_usage, "choose a directory outside " + folder);
     }
     if (std::error_code ignored;
         is_volume(local_) && !std::filesystem::is_symlink(local_, ignored)) {
@@ -182,8 +182,9 @@ class LogSurvey {
           !request_.identity.initialised() && !was_removed(files_, request_.directory);
       if (!blank || request_.of_etcd) continue;
       return refuse(exit_identity,
-                    "it holds a log, but the data directory has no member: mount the volume of " +
-                        home_ + ". To start as a new node, delete " + folder);
+                    "it holds a log, but the data directory has no member: mount the volume of "
+                    "--data-dir. To start as a new node, delete " +
+                        folder);
     }
     return nullptr;
   }
@@ -200,7 +201,7 @@ class LogSurvey {
     std::vector<std::string> folders;
     for (const std::string& name :
          files_.list_directories(wal_dir_).value_or(std::vector<std::string>())) {
-      std::string folder = wal_dir_ + "/" + name;
+      std::string folder = std::string(wal_dir_).append("/").append(name);
       if (name.starts_with(separate_log_prefix) && folder != wanted_) {
         folders.push_back(std::move(folder));
       }

@@ -447,6 +447,7 @@ Result<void> Scanner::keep_tail() {
   const Result<std::uint64_t> size_bytes = torn_ ? remnant_end_ - recovery_.tail : doubtful_bytes();
   if (!size_bytes) return tl::unexpected(size_bytes.error());
   if (*size_bytes == 0) return {};
+  const std::string folder = options_.directory + "/";
   for (;;) {
     auto copy =
         keep_torn_bytes(files_, options_.directory, {*newest.file, recovery_.tail, *size_bytes});
@@ -457,7 +458,7 @@ Result<void> Scanner::keep_tail() {
     const bool full = copy.error().code == Code::no_space;
     if (full && !torn_) return {};
     if (!full || recovery_.spares.empty()) return tl::unexpected(copy.error());
-    auto removed = files_.remove(options_.directory + "/" + recovery_.spares.back());
+    auto removed = files_.remove(folder + recovery_.spares.back());
     if (!removed) return removed;
     recovery_.spares.pop_back();
   }
