@@ -333,6 +333,7 @@ Status read_status(const Json& status) {
   if (status.contains("appliedStorageClass"))
     out.storage_class = text_of(status, "appliedStorageClass");
   out.volume_size = text_of(status, "volumeSize");
+  out.default_compaction = text_of(status, "defaultAutoCompaction");
   const Json& operation = child_of(status, "operation");
   if (!text_of(operation, "type").empty()) {
     out.operation = Operation{text_of(operation, "type"), text_of(operation, "step"),
@@ -452,6 +453,7 @@ Json encode(const Status& status) {
   if (status.storage_class)
     object["appliedStorageClass"] = truncated(*status.storage_class, text_max);
   put(object, "volumeSize", status.volume_size);
+  put(object, "defaultAutoCompaction", status.default_compaction);
   if (status.operation) {
     Json operation{{"type", status.operation->type},
                    {"startedAt", to_timestamp(status.operation->started_at)}};

@@ -32,6 +32,7 @@ inline constexpr int replicas_max = 64;      // limits::members_max
 inline constexpr int voters_max = 7;         // limits::voters_max
 inline constexpr std::size_t name_max = 40;  // pod names and their labels must fit 63
 inline constexpr std::size_t setting_bytes_max = 16;
+inline constexpr const char* compaction_off = "off";
 // Of replaceAfter, in seconds. Kubernetes itself takes most of a minute to call a Node silent.
 inline constexpr std::int64_t replace_after_min = 60;
 inline constexpr std::int64_t replace_after_max = 7 * 86'400;
@@ -67,7 +68,7 @@ struct Settings {
   std::string segment_bytes;
   std::string log_level;
   std::string quota_bytes{};
-  std::string auto_compaction{};
+  std::string auto_compaction{};  // or compaction_off; empty: Cluster::default_compaction
   std::string watch_progress_interval{};
   std::string snapshot_rate{};
   std::string log_keys{};
@@ -203,6 +204,7 @@ struct Status {
   // resource is new to this release.
   std::optional<std::string> storage_class;
   std::optional<Operation> operation;
+  std::string default_compaction{};  // the record of Cluster::default_compaction
   friend bool operator==(const Status&, const Status&) = default;
 
   // Null if there is none.
@@ -228,6 +230,8 @@ struct Cluster {
   BackupRecord backups;       // status.backup, which is written apart from the rest, as the next
   TakeoverRecord takeover{};  // status.etcd
   StandbyStatus standby{};    // status.standby
+  // Not decoded: see plan/compaction.h. Empty: the history is kept.
+  std::string default_compaction{};
 };
 
 // What is wrong with a resource, by the path of the field, and what is accepted.

@@ -21,11 +21,22 @@ struct Client {
   std::string secret;  // the name of what it gets
   std::vector<PrefixAccess> access{};
   std::string service_account{};
+  bool full_access = false;
 
+  // What its certificate may do.
+  enum class Access : std::uint8_t {
+    none,
+    limited,     // to its role
+    full,        // the cluster does not enforce authentication
+    unrecorded,  // the status is that of release 0.5.0
+  };
   struct Status {
     bool ready = false;
-    std::string message;         // why it is not
+    std::string message;         // why it is not, or that it has legacy access
     std::int64_t not_after = 0;  // of the certificate; Unix seconds
+    Access access = Access::none;
+    // "namespace/name" of the cluster to which release 0.5.0 gave it full access; empty: none.
+    std::string legacy_access_to{};
     friend bool operator==(const Status&, const Status&) = default;
   } status;
 };

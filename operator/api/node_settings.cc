@@ -85,6 +85,7 @@ std::optional<Complaint> normalize_settings(Settings& settings) {
   }
   const SettingRange progress{"watchProgressInterval", "100ms", "24h"};
   if (auto wrong = normalize_duration(settings.watch_progress_interval, progress)) return wrong;
+  if (settings.auto_compaction == compaction_off) return std::nullopt;
   // A bare number counts revisions.
   if (settings.auto_compaction.find_first_not_of("0123456789") == std::string::npos) {
     return std::nullopt;

@@ -1,6 +1,5 @@
 #include "operator/control/access_writer.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "operator/control/member_targets.h"
@@ -40,12 +39,6 @@ AccessWriter::RoleErrors apply_steps(const ReconcilerPorts& ports, const NodeTar
 
 }  // namespace
 
-bool is_open_to(const api::Cluster& cluster, const std::string& space) {
-  const auto& open = cluster.spec.client_namespaces;
-  return space == cluster.space || std::ranges::find(open, space) != open.end() ||
-         std::ranges::find(open, "*") != open.end();
-}
-
 AccessWriter::RoleErrors AccessWriter::write(const ReconcilerPorts& ports,
                                              const api::Cluster& cluster,
                                              const KnownClients& clients,
@@ -59,12 +52,7 @@ AccessWriter::RoleErrors AccessWriter::write(const ReconcilerPorts& ports,
   auto newer = ports.nodes.read_policy(targets, policy_.settings().version());
   if (!newer) return cluster_error(newer.error().message);
   if (*newer) policy_ = auth::Policy().with(**std::move(newer));
-  plan::ClientGrants grants;
-  for (const api::Client& client : clients.all) {
-    if (is_open_to(cluster, client.space))
-      grants.all.push_back(plan::grant_of(client, *cluster.spec.auth));
-  }
-  grants.complete_for = clients.complete_for;
+  const plan::ClientGrants grants{plan::grants_of(cluster, clients.all), clients.complete_for};
   std::vector<plan::AccessStep> steps = plan::plan_access(cluster, policy_, grants);
   RoleErrors errors;
   std::erase_if(steps, [&](const plan::AccessStep& step) {

@@ -1,4 +1,4 @@
-// Keeps the users and roles of one cluster with spec.auth in line with its AspenClients.
+// Keeps the users and roles of one cluster in line with its AspenClients.
 // A paused cluster only withdraws access, and a standby is not written to.
 //
 // Owner: the cluster's record in ClientReconciler. Thread: one at a time.
@@ -14,8 +14,6 @@
 
 namespace aspen::control {
 
-[[nodiscard]] bool is_open_to(const api::Cluster& cluster, const std::string& space);
-
 // The AspenClients that refer to a cluster.
 struct KnownClients {
   std::vector<api::Client> all;
@@ -26,7 +24,7 @@ class AccessWriter {
  public:
   // Why a role is not as it should be. The error of the role root concerns all clients.
   using RoleErrors = std::map<std::string, std::string>;
-  // Precondition: the cluster has spec.auth.
+  // Precondition: plan::manages_access(cluster).
   [[nodiscard]] RoleErrors write(const ReconcilerPorts& ports, const api::Cluster& cluster,
                                  const KnownClients& clients, const std::stop_token& stop);
 

@@ -10,6 +10,7 @@
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/children.h"
+#include "operator/plan/compaction.h"
 #include "operator/plan/ownership.h"
 #include "operator/plan/volume_change.h"
 
@@ -50,7 +51,10 @@ StepResult<> mark_claim(ClusterApi& api, const api::Cluster& cluster, const Json
                         const ClaimNotes& notes) {
   const api::Storage& storage = cluster.spec.storage;
   const plan::Claim seen = observe_claim(claim);
-  const bool noted = (notes.host.empty() || seen.host == notes.host) && seen.origin == notes.origin;
+  const std::string& compaction = cluster.default_compaction;
+  const bool noted = (notes.host.empty() || seen.host == notes.host) &&
+                     seen.origin == notes.origin &&
+                     (compaction.empty() || seen.default_compaction == compaction);
   const bool labelled = cluster.spec.paused || has_metadata(claim, storage);
   if (noted && labelled) return {};
   const std::string name = text_field(claim, {"metadata", "name"});
@@ -64,6 +68,7 @@ StepResult<> mark_claim(ClusterApi& api, const api::Cluster& cluster, const Json
   }
   if (!notes.host.empty()) metadata["annotations"][plan::host_annotation] = notes.host;
   if (!notes.origin.empty()) metadata["annotations"][plan::origin_annotation] = notes.origin;
+  if (!compaction.empty()) metadata["annotations"][plan::compaction_annotation] = compaction;
   const ApiResult<Json> written = api.apply(
       resources::claims,
       {{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}, {"metadata", std::move(metadata)}});

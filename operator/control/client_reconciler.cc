@@ -10,7 +10,7 @@
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
-#include "operator/plan/enforcement.h"
+#include "operator/plan/credentials.h"
 
 namespace aspen::control {
 
@@ -20,20 +20,6 @@ constexpr Duration renewal_check = std::chrono::hours(1);
 // A first list that is empty announces nothing, but its namespace may have access to lose.
 constexpr Duration unlisted_check = std::chrono::seconds(30);
 constexpr Duration client_retry = std::chrono::seconds(1);
-
-// Why a client that has its certificate cannot do all that it asks for; empty: it can.
-std::string missing_access(const api::Client& client, const api::Cluster& cluster) {
-  if (!cluster.spec.auth) {
-    if (!plan::last_enforced(cluster.status).value_or(false)) return {};
-    return "the cluster enforces authentication but has no spec.auth, so the operator grants no "
-           "permissions";
-  }
-  if (cluster.spec.auth->enabled) return plan::grant_of(client, *cluster.spec.auth).refusal;
-  if (client.service_account.empty()) return {};
-  return "service accounts cannot log in while the cluster's spec.auth.enabled is false: use the "
-         "certificate in Secret " +
-         client.secret;
-}
 
 }  // namespace
 
@@ -63,7 +49,7 @@ class ClientReconciler::ClientPass {
       reconcile_client(client);
     }
     if (failed_) return {true, client_retry};
-    if (!listed && cluster_ && cluster_->spec.auth) return {false, unlisted_check};
+    if (!listed && cluster_ && plan::manages_access(*cluster_)) return {false, unlisted_check};
     return {false, clients.all.empty() ? Duration() : renewal_check};
   }
 
@@ -85,7 +71,7 @@ class ClientReconciler::ClientPass {
   }
 
   void write_access(const KnownClients& clients) {
-    if (!cluster_ || !cluster_->spec.auth) return;
+    if (!cluster_ || !plan::manages_access(*cluster_)) return;
     if (cluster_->deleting || !cluster_->status.may_serve()) {
       access_errors_ = {{std::string(auth::root), "the cluster is unavailable"}};
       // One missed report must not hold a revocation back until the next routine check.
@@ -106,7 +92,7 @@ class ClientReconciler::ClientPass {
       const api::Client& client) const {
     const std::string who = "AspenCluster " + to_string(key_);
     // A namespace without permission must not learn whether the cluster exists.
-    if (!cluster_ || !is_open_to(*cluster_, client.space)) {
+    if (!cluster_ || !plan::is_open_to(*cluster_, client.space)) {
       return tl::unexpected(
           client.space == client.cluster_space
               ? "there is no " + who
@@ -127,7 +113,7 @@ class ClientReconciler::ClientPass {
   // not. A missing cluster revokes nothing: it may be restored or applied again in a moment.
   std::string revoke(ClusterApi& api, const api::Client& client, const Json& secret) {
     if (!is_controlled_by(secret, client.uid) && !is_orphan(secret)) return {};
-    if (!cluster_ || is_open_to(*cluster_, client.space)) return {};
+    if (!cluster_ || plan::is_open_to(*cluster_, client.space)) return {};
     const ApiResult<void> removed = api.remove(resources::client_secrets, client.secret,
                                                {text_field(secret, {"metadata", "uid"})});
     if (removed || removed.error().kind == ApiErrorKind::not_found) return {};
@@ -172,36 +158,47 @@ class ClientReconciler::ClientPass {
     return facts ? facts->not_after : 0;
   }
 
-  // Why the client's permissions are not in force; empty: they are, or it needs none.
-  [[nodiscard]] std::string access_obstacle(const api::Client& client) const {
-    if (!cluster_->spec.auth) {
-      if (client.access.empty() && client.service_account.empty()) return {};
-      return "spec.access and spec.serviceAccountName need a cluster with spec.auth";
-    }
+  [[nodiscard]] plan::CredentialFacts facts_of(const api::Client& client,
+                                               const SecretContent& authority,
+                                               const Json* secret) const {
+    plan::CredentialFacts facts;
     auto error = access_errors_.find(std::string(auth::root));
     if (error == access_errors_.end()) error = access_errors_.find(plan::client_role(client));
-    return error == access_errors_.end() ? ""
-                                         : "the permissions cannot be applied: " + error->second;
+    if (error != access_errors_.end()) facts.unapplied = error->second;
+    facts.has_secret =
+        secret != nullptr && (is_controlled_by(*secret, client.uid) || is_orphan(*secret));
+    const auto content = facts.has_secret ? read_secret(*secret) : std::nullopt;
+    if (!content) return facts;
+    const KeyPair& pair = content->pair;
+    const auto leaf = ports_.authority.inspect(pair.certificate);
+    // The bundle has both CAs during a rotation.
+    facts.signed_by_cluster =
+        leaf && leaf->common_name == plan::client_common_name(client) &&
+        ports_.authority.fits(pair.certificate, pair.key, authority.authorities);
+    return facts;
   }
 
   api::Client::Status status_of(ClusterApi& api, const api::Client& client) {
     const Object present = api.seen(resources::client_secrets, client.secret);
     const auto authority = authority_for(client);
-    if (!authority)
-      return {false, authority.error() + (present ? revoke(api, client, *present) : "")};
-    std::string obstacle = access_obstacle(client);
-    // Without its permissions in force, a certificate would have all rights. So there is no first
-    // one, and none for a cluster that has yet to enable authentication.
-    const bool unprotected = cluster_->spec.auth && cluster_->spec.auth->enabled &&
-                             !plan::last_enforced(cluster_->status).value_or(false);
-    const bool renews = present != nullptr && !unprotected;
-    if (!obstacle.empty() && !renews)
-      return {false, obstacle, present ? client.status.not_after : 0};
+    if (!authority) {
+      const std::string why = authority.error() + (present ? revoke(api, client, *present) : "");
+      if (cluster_ && !plan::is_open_to(*cluster_, client.space)) return {false, why};
+      // The records of its access outlast the absence of the cluster or of its CA.
+      return {false, why, 0, client.status.access, client.status.legacy_access_to};
+    }
+    auto [wanted, status] =
+        plan::plan_credential(*cluster_, client, facts_of(client, *authority, present.get()));
+    status.not_after = present ? client.status.not_after : 0;
+    if (!wanted) return status;
     const auto issued = issue(api, client, *authority, present.get());
-    failed_ = failed_ || !issued;
-    if (!issued) return {false, issued.error()};
-    if (obstacle.empty()) obstacle = missing_access(client, *cluster_);
-    return {obstacle.empty(), obstacle, *issued};
+    if (issued) {
+      status.not_after = *issued;
+      return status;
+    }
+    failed_ = true;
+    return {false, issued.error(), 0, present ? status.access : api::Client::Access::none,
+            status.legacy_access_to};
   }
 
   void reconcile_client(const api::Client& client) {

@@ -3,8 +3,8 @@
 //
 // An error goes into the status of its AspenClient and delays no other. A Secret that belongs to
 // someone else is never overwritten; an orphan that the operator made is adopted. The Secret is
-// deleted with its AspenClient, or when its namespace loses permission, but the certificate stays
-// valid until it expires. With spec.auth its user is deleted, which ends the access at once.
+// deleted with its AspenClient, or when its namespace loses permission, and so is its user, which
+// ends the access at once. plan/credentials.h decides who gets a certificate.
 //
 // The key is the AspenCluster that the clients refer to, whatever their namespaces.
 //

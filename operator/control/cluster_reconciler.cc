@@ -38,6 +38,7 @@ ReconcileResult ClusterReconciler::reconcile(const NamespacedName& key,
                           ObjectReference::of(*resource)});
     ClusterApi api({ports_.api, ports_.caches, ports_.clock}, key, record.own_writes, stop);
     const bool kept = ports_.leads() && keep_data_of_invalid(api, *resource).has_value();
+    explain(key, cluster.error(), stop);
     return {!kept, never_mind};
   }
   if (cluster->deleting) {  // its objects follow it by their owner references
@@ -81,6 +82,11 @@ void ClusterReconciler::explain(const NamespacedName& key, const std::string& wh
   ClusterRecord& record = records_.of(key);
   if (!record.own_writes.shown(ports_.clock.now())) return;
   auto cluster = api::decode_cluster(*resource);
+  if (!cluster) {  // the status of an invalid spec must not stay Ready
+    Json without_spec = *resource;
+    without_spec["spec"] = Json::object();
+    cluster = api::decode_cluster(without_spec);
+  }
   if (!cluster || cluster->deleting) return metrics_.forget_cluster(key);
   const ReportRound::Ports reports = report_ports(*cluster, record);
   Pass({ports_, defaults_, metrics_, record, reports}, std::move(*cluster), resource, stop)

@@ -9,6 +9,7 @@
 
 #include "operator/control/ca_issuer.h"
 #include "operator/control/child_writer.h"
+#include "operator/control/expansion.h"
 #include "operator/control/own_writes.h"
 #include "operator/control/report_round.h"
 #include "operator/control/step_failure.h"
@@ -24,6 +25,7 @@ struct ClusterRecord {
   StepFailure issuer;    // the CA that cert-manager is asked for
   IssuanceRecord issuance;
   DesignRecord pods;
+  ProbeRecord probe;
   ReportRound reports;
   std::map<int, std::string> capacities;  // of the data volumes, by ordinal
   bool at_rest =

@@ -20,6 +20,9 @@ namespace {
 
 // On the probe claim: the uid of the claim that is to be replaced.
 constexpr const char* probe_annotation = "aspen.io/probe-for";
+constexpr const char* probe_node_annotation = "volume.kubernetes.io/selected-node";
+constexpr std::int64_t probe_backoff_seconds_min = 30;
+constexpr int probe_backoff_doublings_max = 4;
 // From the event of the CSI external-resizer. No field of the API says this.
 constexpr const char* offline_only = "only supports offline expansion";
 constexpr const char* lower_size_hint =
@@ -147,8 +150,7 @@ Json probe_for(const api::Cluster& cluster, const plan::Claim& claim, const std:
   Json metadata = plan::metadata_of(cluster, probe_name(cluster));
   metadata["labels"]["app.kubernetes.io/component"] = "volume-probe";
   metadata["annotations"][probe_annotation] = claim.uid;
-  if (!claim.host.empty())
-    metadata["annotations"]["volume.kubernetes.io/selected-node"] = claim.host;
+  if (!claim.host.empty()) metadata["annotations"][probe_node_annotation] = claim.host;
   Json spec = {{"accessModes", Json::array({"ReadWriteOnce"})},
                {"storageClassName", new_class(cluster, claim)}};
   spec["resources"]["requests"]["storage"] = size;
@@ -191,17 +193,85 @@ void note_probe_failure(plan::Facts& facts, const plan::Claim& claim, const std:
                   deletion_advice(facts.cluster.spec, "the PVC " + claim.name);
 }
 
-void read_probe(ClusterApi& api, plan::Facts& facts, const Json& probe, plan::Claim& claim) {
-  ASPEN_ASSERT(claim.outgrown);
-  claim.unproven = capacity_of_claim(probe).empty();
-  if (!claim.unproven) return;
-  facts.resizing = "The probe PVC " + probe_name(facts.cluster) + " must get a volume before " +
-                   claim.name + " is replaced";
-  std::string why = newest_refusal(events_about(api, probe), facts.now);
-  if (why.empty() && facts.now - created_at(probe).value_or(facts.now) >= expansion_seconds_max) {
-    why = "it is still pending";
+struct ProbeState {
+  const plan::Claim& claim;
+  ProbeRecord& record;
+};
+
+// The next pass repeats a deletion that fails.
+void remove_probe(ClusterApi& api, const Json& probe) {
+  static_cast<void>(api.remove(resources::claims, text_field(probe, {"metadata", "name"}),
+                               {text_field(probe, {"metadata", "uid"}), {}, {}}));
+}
+
+// A provisioner that finds no capacity removes the Node's annotation and waits for the scheduler,
+// which never comes: no pod uses the probe.
+void read_pending_probe(ClusterApi& api, std::int64_t now, const Json& probe, ProbeState state) {
+  const std::int64_t age = now - created_at(probe).value_or(now);
+  const std::string node = text_field(probe, {"metadata", "annotations", probe_node_annotation});
+  ProbeRecord& record = state.record;
+  ASPEN_ASSERT(state.claim.unproven);
+  const bool misplaced = !state.claim.host.empty() && node != state.claim.host;
+  if (std::string why = newest_refusal(events_about(api, probe), now); !why.empty()) {
+    record.cause = std::move(why);
+  } else if (record.cause.empty() && misplaced && node.empty()) {
+    record.cause = "the provisioner has rejected the Node " + state.claim.host;
+  } else if (record.cause.empty() && age >= expansion_seconds_max) {
+    record.cause = "it is still pending";
   }
-  if (!why.empty()) note_probe_failure(facts, claim, why);
+  ASPEN_ASSERT(record.retries <= probe_backoff_doublings_max);
+  if (!misplaced || age < probe_backoff_seconds_min << record.retries) return;
+  record.retries = std::min(record.retries + 1, probe_backoff_doublings_max);
+  remove_probe(api, probe);
+}
+
+// Why this PVC keeps the next probe from being created; empty: it is a probe, and no obstacle yet.
+std::string probe_obstacle(const Json& probe, std::int64_t now) {
+  if (text_field(probe, {"metadata", "annotations", probe_annotation}).empty())
+    return "another PVC has its name";
+  const auto deleted = api::from_timestamp(text_field(probe, {"metadata", "deletionTimestamp"}));
+  const bool overdue = deleted && now - *deleted >= expansion_seconds_max;
+  return overdue ? "the former probe is still terminating, so check its finalizers" : "";
+}
+
+// The claim that the probe is for; null if it is for none, or has another size or class.
+plan::Claim* probed_claim(const ClusterApi& api, plan::Facts& facts, const Json& probe) {
+  const std::string target = text_field(probe, {"metadata", "annotations", probe_annotation});
+  const std::string size = size_of_claim(probe);
+  const std::string wanted = new_volume_size(api, facts);
+  ASPEN_ASSERT(!target.empty());
+  if (is_larger(size, wanted) || is_larger(wanted, size)) return nullptr;
+  for (auto& [ordinal, claim] : facts.claims) {
+    if (claim.outgrown && claim.uid == target &&
+        observe_claim(probe).storage_class == new_class(facts.cluster, claim))
+      return &claim;
+  }
+  return nullptr;
+}
+
+// Forgets the failures of probes for another volume.
+void begin_probe(const ClusterApi& api, plan::Facts& facts, ProbeState state) {
+  std::string subject = state.claim.uid + " " + new_class(facts.cluster, state.claim) + " " +
+                        new_volume_size(api, facts);
+  if (state.record.subject != subject) state.record = {std::move(subject), {}, 0};
+  facts.resizing = "The probe PVC " + probe_name(facts.cluster) + " must get a volume before " +
+                   state.claim.name + " is replaced";
+}
+
+// `former`: the PVC that still has the probe's name, or null.
+void create_probe(ClusterApi& api, plan::Facts& facts, ProbeRecord& record, const Json* former) {
+  const plan::Claim* const next = next_to_replace(facts);
+  if (next == nullptr) return;
+  ASPEN_ASSERT(next->outgrown);
+  begin_probe(api, facts, {*next, record});
+  std::string why = former != nullptr ? probe_obstacle(*former, facts.now) : "";
+  if (former == nullptr) {
+    const ApiResult<Json> made =
+        api.create(resources::claims, probe_for(facts.cluster, *next, new_volume_size(api, facts)));
+    if (!made) why = to_string(made.error());
+  }
+  if (why.empty()) why = record.cause;
+  if (!why.empty()) note_probe_failure(facts, *next, why);
 }
 
 }  // namespace
@@ -214,31 +284,21 @@ void follow_expansions(ClusterApi& api, plan::Facts& facts) {
   }
 }
 
-void probe_replacement(ClusterApi& api, plan::Facts& facts) {
+void probe_replacement(ClusterApi& api, plan::Facts& facts, ProbeRecord& record) {
   mark_old_classes(api, facts);
-  const std::string name = probe_name(facts.cluster);
-  const Object probe = api.seen(resources::claims, name);
-  if (probe == nullptr) {
-    const plan::Claim* const next = next_to_replace(facts);
-    if (next == nullptr) return;
-    const ApiResult<Json> made =
-        api.create(resources::claims, probe_for(facts.cluster, *next, new_volume_size(api, facts)));
-    if (!made) note_probe_failure(facts, *next, to_string(made.error()));
-    return;
-  }
-  const std::string target = text_field(*probe, {"metadata", "annotations", probe_annotation});
-  if (target.empty() || field(*probe, {"metadata", "deletionTimestamp"}) != nullptr) return;
-  const std::string size = size_of_claim(*probe);
-  const std::string wanted = new_volume_size(api, facts);
-  const bool current = !is_larger(size, wanted) && !is_larger(wanted, size);
-  for (auto& [ordinal, claim] : facts.claims) {
-    if (current && claim.outgrown && claim.uid == target &&
-        observe_claim(*probe).storage_class == new_class(facts.cluster, claim))
-      return read_probe(api, facts, *probe, claim);
-  }
-  // The next pass repeats a deletion that fails.
-  static_cast<void>(
-      api.remove(resources::claims, name, {text_field(*probe, {"metadata", "uid"}), {}, {}}));
+  const Object probe = api.seen(resources::claims, probe_name(facts.cluster));
+  if (probe == nullptr || field(*probe, {"metadata", "deletionTimestamp"}) != nullptr ||
+      !probe_obstacle(*probe, facts.now).empty())
+    return create_probe(api, facts, record, probe.get());
+  plan::Claim* const claim = probed_claim(api, facts, *probe);
+  if (claim == nullptr || !capacity_of_claim(*probe).empty()) record = {};
+  if (claim == nullptr) return remove_probe(api, *probe);
+  ASPEN_ASSERT(claim->outgrown);
+  claim->unproven = capacity_of_claim(*probe).empty();
+  if (!claim->unproven) return;
+  begin_probe(api, facts, {*claim, record});
+  read_pending_probe(api, facts.now, *probe, {*claim, record});
+  if (!record.cause.empty()) note_probe_failure(facts, *claim, record.cause);
 }
 
 }  // namespace aspen::control

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "operator/control/cluster_api.h"
 #include "operator/plan/facts.h"
@@ -20,11 +21,19 @@ inline constexpr std::int64_t online_resize_seconds_max = 120;
 // mount, and a claim whose driver cannot expand an attached volume.
 void follow_expansions(ClusterApi& api, plan::Facts& facts);
 
+// What outlives a probe claim that is recreated, and the events about it.
+struct ProbeRecord {
+  std::string subject;  // the claim, class and size that the probes are for
+  std::string cause;    // of the last failure; empty: none
+  int retries = 0;
+};
+
 // Marks the claims of a former storage class as outgrown.
 //
 // Proves that the storage can provide the new volume before an outgrown claim is deleted: creates
 // an empty probe claim on the member's Node, and clears `unproven` once that claim is bound. Probes
-// for one member at a time, and deletes the probe claim when no member needs it.
-void probe_replacement(ClusterApi& api, plan::Facts& facts);
+// for one member at a time, and deletes the probe claim when no member needs it. A probe that is
+// not for the member's Node any more is recreated, with a backoff.
+void probe_replacement(ClusterApi& api, plan::Facts& facts, ProbeRecord& record);
 
 }  // namespace aspen::control

@@ -10,6 +10,7 @@
 #include "operator/control/fields.h"
 #include "operator/plan/backup_job.h"
 #include "operator/plan/children.h"
+#include "operator/plan/compaction.h"
 #include "operator/plan/ownership.h"
 
 namespace aspen::control {
@@ -178,6 +179,8 @@ plan::Claim observe_claim(const Json& claim) {
   out.restore = text_field(claim, {"metadata", "annotations", plan::restore_annotation});
   out.origin = text_field(claim, {"metadata", "annotations", plan::origin_annotation});
   out.recovery = text_field(claim, {"metadata", "annotations", plan::recovery_annotation});
+  out.default_compaction =
+      text_field(claim, {"metadata", "annotations", plan::compaction_annotation});
   for (const char* const annotation : {plan::host_annotation, selected_node}) {
     if (out.host.empty()) out.host = text_field(claim, {"metadata", "annotations", annotation});
   }

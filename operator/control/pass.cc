@@ -4,12 +4,15 @@
 #include <variant>
 
 #include "node/base/assert.h"
+#include "operator/control/ca_record.h"
 #include "operator/control/claims.h"
 #include "operator/control/cluster_observer.h"
 #include "operator/control/data_keeper.h"
 #include "operator/control/expansion.h"
 #include "operator/control/status_writer.h"
 #include "operator/control/step_taker.h"
+#include "operator/plan/address_ranges.h"
+#include "operator/plan/compaction.h"
 #include "operator/plan/volume_change.h"
 
 namespace aspen::control {
@@ -66,6 +69,8 @@ ReconcileResult Pass::run() {
   context_.record.at_rest = false;
   ClusterObserver observer(api_, facts_);
   observer.observe_objects(*resource_);
+  facts_.cluster.default_compaction = plan::default_compaction(facts_);
+  facts_.refused = plan::invalid_ranges_message(facts_.cluster.spec);
   if (!ports_.leads()) return {true, {}};
   if (displaced()) return {false, look_at_the_other};
   if (const auto written = write_objects(); !written) return outcome_of(written.error());
@@ -112,9 +117,10 @@ StepResult<> Pass::write_objects() {
   done = settle(mark_claims(api_, facts_), end) && done;
   if (!facts_.cluster.spec.paused) {
     done = settle(certificates_.issue(), end) && done;
+    done = settle(guard_limited_certificates(api_, facts_), end) && done;
     if (settle(grow_claims(api_, events_, facts_), end)) {
       follow_expansions(api_, facts_);
-      probe_replacement(api_, facts_);
+      probe_replacement(api_, facts_, context_.record.probe);
     }
   }
   facts_.cluster.spec.replicas = plan::replicas_needed(facts_);

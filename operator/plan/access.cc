@@ -10,6 +10,7 @@
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
 #include "node/base/key_prefix.h"
+#include "operator/plan/enforcement.h"
 #include "operator/plan/namespace_limits.h"
 #include "operator/plan/prefix_rules.h"
 
@@ -23,6 +24,10 @@ constexpr std::string_view service_account_prefix = "oidc:system:serviceaccount:
 constexpr const char* crossing_hint =
     ", which can include keys of other namespaces: request a narrower prefix, with a separator "
     "such as / after the name of the namespace";
+
+api::PrefixAccess all_keys() {
+  return {"", true, true};
+}
 
 auth::Permission permission_for(const api::PrefixAccess& access) {
   ASPEN_ASSERT(access.read || access.write);
@@ -226,7 +231,9 @@ ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed) {
     grant.refusal = "the cluster has spec.auth.serviceAccounts set to false";
   }
   std::map<std::string, api::PrefixAccess> merged;
-  for (const api::PrefixAccess& asked : client.access) {
+  std::vector<api::PrefixAccess> requests = client.access;
+  if (client.full_access) requests.push_back(all_keys());
+  for (const api::PrefixAccess& asked : requests) {
     api::PrefixAccess missing = asked;
     bool crosses = false;
     for (const api::AllowRule& rule : allowed.allow) {
@@ -248,21 +255,46 @@ ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed) {
     }
   }
   for (const auto& [prefix, access] : merged) grant.permissions.push_back(permission_for(access));
-  ASPEN_ASSERT(grant.permissions.size() <= client.access.size());
+  ASPEN_ASSERT(grant.permissions.size() <= requests.size());
   return grant;
+}
+
+bool is_open_to(const api::Cluster& cluster, const std::string& space) {
+  const auto& open = cluster.spec.client_namespaces;
+  return space == cluster.space || std::ranges::find(open, space) != open.end() ||
+         std::ranges::find(open, "*") != open.end();
+}
+
+bool manages_access(const api::Cluster& cluster) {
+  return cluster.spec.auth || last_enforced(cluster.status).value_or(false);
+}
+
+std::vector<ClientGrant> grants_of(const api::Cluster& cluster,
+                                   const std::vector<api::Client>& clients) {
+  // Without spec.auth nothing is granted, and a role keeps what its client still asks for.
+  const api::AuthSpec allowed =
+      cluster.spec.auth.value_or(api::AuthSpec{.allow = {api::AllowRule{{"*"}, all_keys()}}});
+  std::vector<ClientGrant> grants;
+  for (const api::Client& client : clients) {
+    if (is_open_to(cluster, client.space)) grants.push_back(grant_of(client, allowed));
+  }
+  ASPEN_ASSERT(grants.size() <= clients.size());
+  return grants;
 }
 
 std::vector<AccessStep> plan_access(const api::Cluster& cluster, const auth::Policy& policy,
                                     const ClientGrants& grants) {
-  ASPEN_ASSERT(cluster.spec.auth.has_value());
+  ASPEN_ASSERT(manages_access(cluster));
   AccessPlanner planner(policy, grants.complete_for);
   const std::string root(auth::root);
-  if (!cluster.spec.auth->enabled && !policy.enabled()) return {};
   std::map<std::string, const ClientGrant*> wanted;
   for (const ClientGrant& grant : grants.all) wanted[grant.role] = &grant;
   ASPEN_ASSERT(wanted.size() == grants.all.size());
+  const bool enables = cluster.spec.auth && cluster.spec.auth->enabled;
+  if (!enables && !policy.enabled()) return {};
   planner.withdraw(wanted);
-  if (!cluster.spec.auth->enabled) {
+  if (!cluster.spec.auth) return planner.steps;
+  if (!enables) {
     planner.steps.push_back({{AuthChange::disable}, root});
     return planner.steps;
   }

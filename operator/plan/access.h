@@ -45,7 +45,15 @@ struct ClientGrants {
   NamespaceFilter complete_for;  // the roles of other namespaces are left alone
 };
 
-// Precondition: the cluster has spec.auth.
+// Whether AspenClients of the namespace may use the cluster.
+[[nodiscard]] bool is_open_to(const api::Cluster& cluster, const std::string& space);
+// Whether the operator writes the cluster's roles. If the members enforce authentication without
+// spec.auth, as on the retained volumes of a cluster that had it, it only withdraws access.
+[[nodiscard]] bool manages_access(const api::Cluster& cluster);
+[[nodiscard]] std::vector<ClientGrant> grants_of(const api::Cluster& cluster,
+                                                 const std::vector<api::Client>& clients);
+
+// Precondition: manages_access(cluster).
 [[nodiscard]] std::vector<AccessStep> plan_access(const api::Cluster& cluster,
                                                   const auth::Policy& policy,
                                                   const ClientGrants& grants);

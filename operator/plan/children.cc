@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/written_address.h"
+#include "operator/plan/address_ranges.h"
 #include "operator/plan/pod_design.h"
 
 namespace aspen::plan {
@@ -46,7 +47,7 @@ Json peer_service(const api::Cluster& cluster) {
 }
 
 Json client_service(const api::Cluster& cluster) {
-  const api::ClientService& asked = cluster.spec.client_service;
+  const api::ClientService asked = with_valid_ranges(cluster.spec.client_service);
   Json object = service(cluster, "-client",
                         {{"type", asked.type}, {"ports", {port_of("client", client_port)}}});
   if (!asked.annotations.empty()) object["metadata"]["annotations"] = asked.annotations;

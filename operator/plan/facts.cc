@@ -4,6 +4,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/text.h"
+#include "operator/plan/backup_job.h"
 
 namespace aspen::plan {
 
@@ -20,6 +21,16 @@ bool is_reached(const Claim& claim, const std::map<std::string, Host>& hosts) {
     const bool there = host.state == HostState::ready || host.state == HostState::silent;
     return there && (name == claim.host || matches(claim.nodes, name, host.labels));
   });
+}
+
+bool is_new_cluster(const Facts& facts) {
+  const auto has_data = [](const auto& each) {
+    const Claim& claim = each.second;
+    const bool being_restored = !claim.restore.empty() && !claim.restore.starts_with(restore_done);
+    return claim.bound && !claim.terminating && !claim.of_former && !being_restored;
+  };
+  return facts.cluster.status.cluster_id.empty() && !facts.workload && facts.pods.empty() &&
+         std::ranges::none_of(facts.claims, has_data);
 }
 
 std::string pod_name(const api::Cluster& cluster, int ordinal) {

@@ -67,6 +67,7 @@ struct Claim {
   // volume can be used elsewhere, is not bound yet, or is not known: it is not lost.
   bool local = false;
   NodeSelector nodes;
+  std::string default_compaction{};  // its annotation: see compaction.h
 };
 
 enum class HostState : std::uint8_t {
@@ -174,6 +175,9 @@ struct Facts {
 // A Node that exists, and is not out of service for good, can use the volume, or had it last: its
 // labels may be missing for a moment, as after it was registered again.
 [[nodiscard]] bool is_reached(const Claim& claim, const std::map<std::string, Host>& hosts);
+
+// No member has run yet, and no volume holds data.
+[[nodiscard]] bool is_new_cluster(const Facts& facts);
 
 // The pod of an ordinal, and what it is reached by: host:port of the node's ports.
 [[nodiscard]] std::string pod_name(const api::Cluster& cluster, int ordinal);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "operator/plan/address_ranges.h"
 #include "operator/plan/children.h"
 
 namespace aspen::plan {
@@ -35,7 +36,7 @@ Json client_peers(const api::Cluster& cluster, const Defaults& defaults) {
         {"podSelector", matching(operator_labels)}},
        {{"podSelector", matching(std::move(own))}}});
   if (const auto& listed = cluster.spec.network_policy->clients) {
-    peers.insert(peers.end(), listed->begin(), listed->end());
+    for (const Json& peer : valid_peers(*listed)) peers.push_back(peer);
     return peers;
   }
   peers.push_back({{"namespaceSelector", namespace_named(cluster.space)}});
@@ -56,9 +57,10 @@ Json network_policy(const api::Cluster& cluster, const Defaults& defaults) {
         {"ports", Json::array({tcp_port(client_port)})}}});
   // A rule with an empty list of peers would admit anyone.
   const auto& monitoring = cluster.spec.network_policy->monitoring;
-  if (!monitoring || !monitoring->empty())
+  const Json scrapers = valid_peers(monitoring.value_or(Json::array()));
+  if (!monitoring || !scrapers.empty())
     ingress.push_back({{"ports", Json::array({tcp_port(http_port)})}});
-  if (monitoring && !monitoring->empty()) ingress.back()["from"] = *monitoring;
+  if (!scrapers.empty()) ingress.back()["from"] = scrapers;
   ASPEN_ASSERT(ingress.is_array());
   return {
       {"apiVersion", "networking.k8s.io/v1"},

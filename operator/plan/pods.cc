@@ -68,6 +68,13 @@ const char* peer_transport(const api::Spec& spec, const Defaults& defaults) {
   return spec.peer_transport == api::PeerTransport::quic || older ? "quic" : "quic-or-tcp";
 }
 
+// Empty: all of it.
+std::string retained_history(const api::Cluster& cluster) {
+  const std::string& asked = cluster.spec.settings.auto_compaction;
+  if (asked == api::compaction_off) return {};
+  return asked.empty() ? cluster.default_compaction : asked;
+}
+
 std::string config_file(const api::Cluster& cluster, const Defaults& defaults) {
   const api::Spec& spec = cluster.spec;
   std::string text;
@@ -77,7 +84,7 @@ std::string config_file(const api::Cluster& cluster, const Defaults& defaults) {
   line(text, "heartbeat-interval", spec.settings.heartbeat_interval);
   line(text, "memory-limit", spec.settings.memory_limit);
   line(text, "quota-bytes", spec.settings.quota_bytes);
-  line(text, "auto-compaction", spec.settings.auto_compaction);
+  line(text, "auto-compaction", retained_history(cluster));
   line(text, "watch-progress-interval", spec.settings.watch_progress_interval);
   line(text, "snapshot-rate", spec.settings.snapshot_rate);
   log_files(text, spec);

@@ -8,6 +8,7 @@
 #include "operator/plan/children.h"
 #include "operator/plan/enforcement.h"
 #include "operator/plan/rules.h"
+#include "operator/plan/stall.h"
 #include "operator/plan/standby.h"
 #include "operator/plan/volume_change.h"
 
@@ -292,6 +293,8 @@ void set_degraded(const View& view, const Decision& decision,
     conditions.set("Degraded", Truth::yes, "StandbyStalled", view.cluster().standby.message);
   } else if (const std::string lacks = lasting_issuance(view); !lacks.empty()) {
     conditions.set("Degraded", Truth::yes, ca_not_issued, lacks);
+  } else if (const std::string stall = stall_message(view, decision); !stall.empty()) {
+    conditions.set("Degraded", Truth::yes, "Stalled", stall);
   } else if (!view.spec().auth && last_enforced(view).value_or(false)) {
     conditions.set("Degraded", Truth::yes, "AuthUnmanaged", unmanaged_auth);
   } else {
@@ -426,7 +429,9 @@ std::vector<api::Condition> conditions_of(const View& view, const Decision& deci
   if (const auto enforced = auth_condition_of(view)) {
     conditions.set(auth_condition, enforced->status, enforced->reason, enforced->message);
   }
-  if (!view.facts().resizing.empty()) {
+  if (!view.facts().resizing.empty() && !view.facts().volumes.empty()) {
+    conditions.set(resizing_condition, Truth::yes, "Blocked", view.facts().volumes);
+  } else if (!view.facts().resizing.empty()) {
     conditions.set(resizing_condition, Truth::yes, volume_reason(view), view.facts().resizing);
   }
   if (decision.planned)
@@ -470,6 +475,7 @@ api::Status status_of(const View& view, const Decision& decision) {
   if (same) status.version = status.members.front().version;
   status.storage_class = applied_class(view);
   status.volume_size = volume_size_reached(view);
+  status.default_compaction = cluster.default_compaction;
   if (!decision.operation.empty()) {
     const auto since = view.under_way(decision.operation, decision.subject);
     status.operation = api::Operation{decision.operation, decision.stage, decision.subject,

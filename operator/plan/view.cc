@@ -371,7 +371,6 @@ bool View::stranger(const api::NodeReport& report) const {
 }
 
 bool View::lasts(const std::string& type, const std::string& subject) const {
-  constexpr std::int64_t noticed_seconds = 600;
   const auto since = under_way(type, subject);
   return since.has_value() && facts_.now - *since >= noticed_seconds;
 }

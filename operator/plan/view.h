@@ -14,6 +14,9 @@ namespace aspen::plan {
 
 using Ids = std::set<std::uint64_t>;
 
+// A wait of this length is reported as a fault.
+inline constexpr std::int64_t noticed_seconds = 600;
+
 class View {
  public:
   // `facts` outlives the view.

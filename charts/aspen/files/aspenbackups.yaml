@@ -122,7 +122,7 @@ spec:
                             URL of an S3-compatible store, such as https://minio.example.com:9000. Defaults to
                             Amazon S3.
                           x-kubernetes-validations:
-                            - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._:]*[A-Za-z0-9])?$')
+                            - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?(:0*([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?$')
                               message: >-
                                 must be an http:// or https:// URL without a path, such as
                                 https://minio.example.com:9000
@@ -143,7 +143,7 @@ spec:
                             AWS_SECRET_ACCESS_KEY. All its keys become environment variables, so it can also
                             hold AWS_SESSION_TOKEN. Required unless serviceAccountName is set.
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                               message: must be the name of a Secret, such as backup-credentials
                         caSecret:  # pod-permission
                           type: string
@@ -153,7 +153,7 @@ spec:
                             Name of a Secret in this namespace whose key ca.crt holds the CA certificate of
                             the endpoint. By default the public CAs are trusted.
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                               message: must be the name of a Secret, such as store-ca
                         addressingStyle:
                           type: string
@@ -169,7 +169,7 @@ spec:
                         ServiceAccount of the pods that access this location. With IRSA or EKS Pod Identity,
                         it replaces s3.secret.
                       x-kubernetes-validations:
-                        - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                        - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                           message: must be the name of a ServiceAccount, such as backups
                     encryptionSecret:  # pod-permission
                       type: string
@@ -180,7 +180,7 @@ spec:
                         decrypts the backups. Generate the key with "aspenctl backup key". By default backups
                         are not encrypted.
                       x-kubernetes-validations:
-                        - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                        - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                           message: must be the name of a Secret, such as backup-key
                     claim:  # pod-permission
                       type: string
@@ -190,7 +190,7 @@ spec:
                         Name of a PersistentVolumeClaim in this namespace that holds the backups. Pods on any
                         Node must be able to mount it.
                       x-kubernetes-validations:
-                        - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                        - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                           message: must be the name of a PersistentVolumeClaim, such as backups
                     path:
                       type: string

@@ -36,6 +36,11 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: Access
+          type: string
+          description: What the certificate may do
+          priority: 1
+          jsonPath: .status.access
         - name: Message
           type: string
           description: Why the credentials are not ready
@@ -101,13 +106,20 @@ spec:
                         type: string
                         enum: [Read, Write, ReadWrite]
                         description: The type of access to the keys with this prefix.
+                fullAccess:
+                  type: boolean
+                  description: >-
+                    Requests all keys. With spec.auth, the cluster must allow the namespace to read and write the
+                    empty prefix. A cluster that does not enforce authentication issues a certificate only with
+                    this field, and only to its own namespace and those that spec.clientNamespaces names. That
+                    certificate has all permissions until it expires, even after this resource is deleted.
                 serviceAccountName:
                   type: string
                   minLength: 1
                   maxLength: 253
                   description: A ServiceAccount in this namespace whose tokens get the same access as the certificate.
                   x-kubernetes-validations:
-                    - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                    - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                       message: must be the name of a ServiceAccount, such as shop
                 secretName:
                   type: string
@@ -115,7 +127,7 @@ spec:
                   maxLength: 253
                   description: Name of the Secret to create. Defaults to the name of this resource.
                   x-kubernetes-validations:
-                    - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                    - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                       message: must be the name of a Secret, such as shop-credentials
             status:
               type: object
@@ -124,6 +136,18 @@ spec:
                 ready:
                   type: boolean
                   description: Whether the Secret holds a valid certificate and all requested access is granted.
+                access:
+                  type: string
+                  enum: [None, Limited, Full]
+                  description: >-
+                    What the certificate may do. Limited means that the cluster enforces the client's role, and
+                    Full that the cluster does not enforce authentication.
+                legacyAccessTo:
+                  type: string
+                  maxLength: 104
+                  description: >-
+                    Namespace and name of the cluster to which release 0.5.0 or earlier gave this client full
+                    access. The operator renews that certificate without spec.fullAccess.
                 notAfter:
                   type: string
                   format: date-time
@@ -134,4 +158,4 @@ spec:
                 message:
                   type: string
                   maxLength: 1024
-                  description: Why the credentials are not ready.
+                  description: Why the credentials are not ready, or that they have legacy access.

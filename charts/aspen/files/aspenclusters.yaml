@@ -117,6 +117,86 @@ spec:
                 a prefix needs a separator after {namespace}, as in /apps/{namespace}/, or namespace shop
                 would get the keys of namespace shop-prod
               fieldPath: .spec.auth.allow
+            # Likewise for a range with host bits, which worked before Kubernetes 1.36. The operator clears them
+            # in a stored range, in an exception, and where these rules cannot see them in an IPv6 range.
+            - rule: >-
+                has(self.status) ||
+                !has(self.spec.clientService) || !has(self.spec.clientService.loadBalancerSourceRanges) ||
+                self.spec.clientService.loadBalancerSourceRanges.all(r,
+                (r.contains(':') ? r.matches(':0*/|/(11[3-9]|12[0-8])$') :
+                [r.replace('/', '.').split('.')].all(o, size(o) != 5 ||
+                [0, 1, 2, 3].all(i, [int(o[4]) - 8 * i].all(bits,
+                bits >= 8 || int(o[i]) % [256, 128, 64, 32, 16, 8, 4, 2][bits < 0 ? 0 : bits] == 0)))))
+              message: >-
+                a range must not have bits set after its prefix: write 203.0.113.0/24 for the network, or
+                203.0.113.7/32 for one address
+              fieldPath: .spec.clientService.loadBalancerSourceRanges
+            - rule: >-
+                !has(self.status) ||
+                !has(self.spec.clientService) || !has(self.spec.clientService.loadBalancerSourceRanges) ||
+                (has(oldSelf.spec.clientService) && has(oldSelf.spec.clientService.loadBalancerSourceRanges) &&
+                oldSelf.spec.clientService.loadBalancerSourceRanges == self.spec.clientService.loadBalancerSourceRanges) ||
+                self.spec.clientService.loadBalancerSourceRanges.all(r,
+                (r.contains(':') ? r.matches(':0*/|/(11[3-9]|12[0-8])$') :
+                [r.replace('/', '.').split('.')].all(o, size(o) != 5 ||
+                [0, 1, 2, 3].all(i, [int(o[4]) - 8 * i].all(bits,
+                bits >= 8 || int(o[i]) % [256, 128, 64, 32, 16, 8, 4, 2][bits < 0 ? 0 : bits] == 0)))))
+              message: >-
+                a range must not have bits set after its prefix: write 203.0.113.0/24 for the network, or
+                203.0.113.7/32 for one address
+              fieldPath: .spec.clientService.loadBalancerSourceRanges
+            - rule: >-
+                has(self.status) ||
+                !has(self.spec.networkPolicy) || !has(self.spec.networkPolicy.clients) ||
+                self.spec.networkPolicy.clients.all(r,
+                !has(r.ipBlock) || (r.ipBlock.cidr.contains(':') ? r.ipBlock.cidr.matches(':0*/|/(11[3-9]|12[0-8])$') :
+                [r.ipBlock.cidr.replace('/', '.').split('.')].all(o, size(o) != 5 ||
+                [0, 1, 2, 3].all(i, [int(o[4]) - 8 * i].all(bits,
+                bits >= 8 || int(o[i]) % [256, 128, 64, 32, 16, 8, 4, 2][bits < 0 ? 0 : bits] == 0)))))
+              message: >-
+                a range must not have bits set after its prefix: write 203.0.113.0/24 for the network, or
+                203.0.113.7/32 for one address
+              fieldPath: .spec.networkPolicy.clients
+            - rule: >-
+                !has(self.status) ||
+                !has(self.spec.networkPolicy) || !has(self.spec.networkPolicy.clients) ||
+                (has(oldSelf.spec.networkPolicy) && has(oldSelf.spec.networkPolicy.clients) &&
+                oldSelf.spec.networkPolicy.clients == self.spec.networkPolicy.clients) ||
+                self.spec.networkPolicy.clients.all(r,
+                !has(r.ipBlock) || (r.ipBlock.cidr.contains(':') ? r.ipBlock.cidr.matches(':0*/|/(11[3-9]|12[0-8])$') :
+                [r.ipBlock.cidr.replace('/', '.').split('.')].all(o, size(o) != 5 ||
+                [0, 1, 2, 3].all(i, [int(o[4]) - 8 * i].all(bits,
+                bits >= 8 || int(o[i]) % [256, 128, 64, 32, 16, 8, 4, 2][bits < 0 ? 0 : bits] == 0)))))
+              message: >-
+                a range must not have bits set after its prefix: write 203.0.113.0/24 for the network, or
+                203.0.113.7/32 for one address
+              fieldPath: .spec.networkPolicy.clients
+            - rule: >-
+                has(self.status) ||
+                !has(self.spec.networkPolicy) || !has(self.spec.networkPolicy.monitoring) ||
+                self.spec.networkPolicy.monitoring.all(r,
+                !has(r.ipBlock) || (r.ipBlock.cidr.contains(':') ? r.ipBlock.cidr.matches(':0*/|/(11[3-9]|12[0-8])$') :
+                [r.ipBlock.cidr.replace('/', '.').split('.')].all(o, size(o) != 5 ||
+                [0, 1, 2, 3].all(i, [int(o[4]) - 8 * i].all(bits,
+                bits >= 8 || int(o[i]) % [256, 128, 64, 32, 16, 8, 4, 2][bits < 0 ? 0 : bits] == 0)))))
+              message: >-
+                a range must not have bits set after its prefix: write 203.0.113.0/24 for the network, or
+                203.0.113.7/32 for one address
+              fieldPath: .spec.networkPolicy.monitoring
+            - rule: >-
+                !has(self.status) ||
+                !has(self.spec.networkPolicy) || !has(self.spec.networkPolicy.monitoring) ||
+                (has(oldSelf.spec.networkPolicy) && has(oldSelf.spec.networkPolicy.monitoring) &&
+                oldSelf.spec.networkPolicy.monitoring == self.spec.networkPolicy.monitoring) ||
+                self.spec.networkPolicy.monitoring.all(r,
+                !has(r.ipBlock) || (r.ipBlock.cidr.contains(':') ? r.ipBlock.cidr.matches(':0*/|/(11[3-9]|12[0-8])$') :
+                [r.ipBlock.cidr.replace('/', '.').split('.')].all(o, size(o) != 5 ||
+                [0, 1, 2, 3].all(i, [int(o[4]) - 8 * i].all(bits,
+                bits >= 8 || int(o[i]) % [256, 128, 64, 32, 16, 8, 4, 2][bits < 0 ? 0 : bits] == 0)))))
+              message: >-
+                a range must not have bits set after its prefix: write 203.0.113.0/24 for the network, or
+                203.0.113.7/32 for one address
+              fieldPath: .spec.networkPolicy.monitoring
             - rule: >-
                 has(self.spec.auth) || !has(oldSelf.spec.auth) ||
                 !has(oldSelf.status) || !has(oldSelf.status.conditions) ||
@@ -272,7 +352,7 @@ spec:
                           maxLength: 253
                           description: StorageClass of the WAL volumes. Defaults to the default StorageClass.
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                               message: must be the name of a StorageClass, such as fast-ssd
                     size:
                       type: string
@@ -294,7 +374,7 @@ spec:
                         StorageClass of the data volumes. Defaults to the default StorageClass. Changing it
                         replaces the volumes, one member at a time. Removing it keeps the present volumes.
                       x-kubernetes-validations:
-                        - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                        - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                           message: must be the name of a StorageClass, such as standard
                     retention:
                       type: string
@@ -324,7 +404,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key, key.size() <= 317 &&
-                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                            key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                           message: keys must be qualified names, such as example.com/team
                         - rule: self.all(key, self[key].matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'))
                           message: >-
@@ -350,7 +430,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key, key.size() <= 317 &&
-                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                            key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                           message: keys must be qualified names, such as example.com/team
                         - rule: >-
                             !self.exists(key, key.startsWith('aspen.io/') || key.startsWith('pv.kubernetes.io/') ||
@@ -503,7 +583,7 @@ spec:
                           maxLength: 253
                           description: Name of the issuer.
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                               message: must be the name of an issuer, such as company-ca
                         kind:
                           type: string
@@ -521,7 +601,7 @@ spec:
                           maxLength: 253
                           description: API group of the issuer. Defaults to cert-manager.io.
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                               message: must be an API group, such as cert-manager.io
                     extraNames:
                       type: array
@@ -570,7 +650,11 @@ spec:
                         - rule: >-
                             self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
                             (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
-                            duration(self) >= duration('100ms') && duration(self) <= duration('50s'))
+                            duration(self) >= duration('100ms') && duration(self) <= duration('50s')) &&
+                            (self.matches('(?i)[0-9. ][a-df-z][a-z]* *[+0-9.]') || [double(self.find('(?i)[0-9.]+(e[-+]?[0-9]+)?')) *
+                            (self.matches('(?i)[0-9. ]ns') ? 1e-6 : self.matches('(?i)us') ? 1e-3 : self.matches('(?i)ms|mil') ? 1.0 :
+                            self.matches('(?i)[0-9. ]s') ? 1e3 : self.matches('(?i)m') ? 6e4 : self.matches('(?i)h') ? 36e5 : 864e5)
+                            ].all(ms, ms >= 100.0 && ms <= 5e4))
                           message: must be a duration from 100ms to 50s, such as 500ms or 1s
                     heartbeatInterval:
                       type: string
@@ -583,7 +667,11 @@ spec:
                         - rule: >-
                             self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
                             (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
-                            duration(self) >= duration('10ms'))
+                            duration(self) >= duration('10ms')) &&
+                            (self.matches('(?i)[0-9. ][a-df-z][a-z]* *[+0-9.]') || [double(self.find('(?i)[0-9.]+(e[-+]?[0-9]+)?')) *
+                            (self.matches('(?i)[0-9. ]ns') ? 1e-6 : self.matches('(?i)us') ? 1e-3 : self.matches('(?i)ms|mil') ? 1.0 :
+                            self.matches('(?i)[0-9. ]s') ? 1e3 : self.matches('(?i)m') ? 6e4 : self.matches('(?i)h') ? 36e5 : 864e5)
+                            ].all(ms, ms >= 10.0 && ms <= 5e4))
                           message: must be a duration of at least 10ms, such as 100ms
                     memoryLimit:
                       type: string
@@ -595,9 +683,10 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
-                            !self.matches('^[0-9.]{1,7}$') &&
-                            (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
-                            quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('256Mi')) >= 0)
+                            [double(self.find('(?i)[0-9.]+(e[-+]?[0-9]+)?')) * (self.matches('(?i)byte') ? 1.0 :
+                            {'': 1.0, 'k': 1024.0, 'm': 1048576.0, 'g': 1073741824.0, 't': 1099511627776.0,
+                            'p': 1125899906842624.0, 'e': 1152921504606846976.0}[self.lowerAscii().find('[kmgtp]|e(ib?)?$').find('.')])
+                            ].all(n, n >= 268435456.0 && n <= 9e18)
                           message: must be a size of at least 256MiB, such as 512MiB or 2GiB
                     quotaBytes:
                       type: string
@@ -610,9 +699,10 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
-                            !self.matches('^[0-9.]{1,7}$') &&
-                            (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
-                            quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('16Mi')) >= 0)
+                            [double(self.find('(?i)[0-9.]+(e[-+]?[0-9]+)?')) * (self.matches('(?i)byte') ? 1.0 :
+                            {'': 1.0, 'k': 1024.0, 'm': 1048576.0, 'g': 1073741824.0, 't': 1099511627776.0,
+                            'p': 1125899906842624.0, 'e': 1152921504606846976.0}[self.lowerAscii().find('[kmgtp]|e(ib?)?$').find('.')])
+                            ].all(n, n >= 16777216.0 && n <= 9e18)
                           message: must be a size of at least 16MiB, such as 512MiB or 2GiB
                     autoCompaction:
                       type: string
@@ -620,12 +710,21 @@ spec:
                       maxLength: 16
                       description: >-
                         History that automatic compaction retains, either an age such as 1h or a number of
-                        revisions such as "10000". By default the history is never compacted automatically.
+                        revisions such as "10000". "off" retains all history. Defaults to 1h, or to "off" if the
+                        cluster's volumes are from release 0.5.0 or earlier.
                       x-kubernetes-validations:
                         - rule: >-
-                            self.matches('^[1-9][0-9]{0,8}$') || self.matches('[1-9]') &&
-                            self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$')
-                          message: must be an age such as 1h, or a number of revisions such as "10000"
+                            self == 'off' || self.matches('^[1-9][0-9]{0,8}$') || self.matches('[1-9]') &&
+                            self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
+                            (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
+                            duration(self) >= duration('1s') && duration(self) <= duration('10000h')) &&
+                            (self.matches('(?i)[0-9. ][a-df-z][a-z]* *[+0-9.]') || [double(self.find('(?i)[0-9.]+(e[-+]?[0-9]+)?')) *
+                            (self.matches('(?i)[0-9. ]ns') ? 1e-6 : self.matches('(?i)us') ? 1e-3 : self.matches('(?i)ms|mil') ? 1.0 :
+                            self.matches('(?i)[0-9. ]s') ? 1e3 : self.matches('(?i)m') ? 6e4 : self.matches('(?i)h') ? 36e5 : 864e5)
+                            ].all(ms, ms >= 1e3 && ms <= 36e9))
+                          message: >-
+                            must be an age such as 1h, or a number of revisions such as "10000", or "off"; an
+                            age is from 1s to 10000h
                     watchProgressInterval:
                       type: string
                       minLength: 2
@@ -637,7 +736,11 @@ spec:
                         - rule: >-
                             self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
                             (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
-                            duration(self) >= duration('100ms') && duration(self) <= duration('24h'))
+                            duration(self) >= duration('100ms') && duration(self) <= duration('24h')) &&
+                            (self.matches('(?i)[0-9. ][a-df-z][a-z]* *[+0-9.]') || [double(self.find('(?i)[0-9.]+(e[-+]?[0-9]+)?')) *
+                            (self.matches('(?i)[0-9. ]ns') ? 1e-6 : self.matches('(?i)us') ? 1e-3 : self.matches('(?i)ms|mil') ? 1.0 :
+                            self.matches('(?i)[0-9. ]s') ? 1e3 : self.matches('(?i)m') ? 6e4 : self.matches('(?i)h') ? 36e5 : 864e5)
+                            ].all(ms, ms >= 100.0 && ms <= 864e5))
                           message: must be a duration from 100ms to 24h, such as 5s
                     snapshotRate:
                       type: string
@@ -649,10 +752,11 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
-                            !self.matches('^[0-9.]{1,6}$') &&
-                            (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
-                            quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('1Mi')) >= 0)
-                          message: must be a size of at least 1MiB, such as 64MiB
+                            [double(self.find('(?i)[0-9.]+(e[-+]?[0-9]+)?')) * (self.matches('(?i)byte') ? 1.0 :
+                            {'': 1.0, 'k': 1024.0, 'm': 1048576.0, 'g': 1073741824.0, 't': 1099511627776.0,
+                            'p': 1125899906842624.0, 'e': 1152921504606846976.0}[self.lowerAscii().find('[kmgtp]|e(ib?)?$').find('.')])
+                            ].all(n, n >= 1048576.0 && n <= 1099511627776.0)
+                          message: must be a size of at least 1MiB and at most 1024GiB, such as 64MiB
                     segmentBytes:
                       type: string
                       minLength: 2
@@ -663,10 +767,10 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
-                            !self.matches('^[0-9.]{1,7}$') &&
-                            (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
-                            quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('16Mi')) >= 0 &&
-                            quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('256Mi')) <= 0)
+                            [double(self.find('(?i)[0-9.]+(e[-+]?[0-9]+)?')) * (self.matches('(?i)byte') ? 1.0 :
+                            {'': 1.0, 'k': 1024.0, 'm': 1048576.0, 'g': 1073741824.0, 't': 1099511627776.0,
+                            'p': 1125899906842624.0, 'e': 1152921504606846976.0}[self.lowerAscii().find('[kmgtp]|e(ib?)?$').find('.')])
+                            ].all(n, n >= 16777216.0 && n <= 268435456.0)
                           message: must be a size from 16MiB to 256MiB, such as 64MiB
                     logLevel:
                       type: string
@@ -719,7 +823,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key, key.size() <= 317 &&
-                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                            key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                           message: keys must be label keys, such as topology.kubernetes.io/zone
                         - rule: self.all(key, self[key].matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'))
                           message: >-
@@ -752,7 +856,7 @@ spec:
                               The taint key to tolerate. An empty key with operator Exists matches all taints.
                             x-kubernetes-validations:
                               - rule: >-
-                                  self.matches('^(([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                                  self.matches('^(([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
                                 message: must be the key of a taint, such as node.kubernetes.io/not-ready
                           operator:
                             type: string
@@ -786,7 +890,7 @@ spec:
                       description: >-
                         PriorityClass of the members' pods. Defaults to the global default PriorityClass.
                       x-kubernetes-validations:
-                        - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                        - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                           message: must be the name of a PriorityClass, such as system-cluster-critical
                     topologySpreadConstraints:
                       type: array
@@ -795,6 +899,11 @@ spec:
                       description: >-
                         Topology spread constraints of the members' pods, as in a Pod spec. By default the
                         members are spread across zones where possible. An empty list disables that default.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.all(a, self.exists_one(b,
+                            a.topologyKey == b.topologyKey && a.whenUnsatisfiable == b.whenUnsatisfiable))
+                          message: two constraints have the same topologyKey and whenUnsatisfiable
                       items:
                         type: object
                         description: A topology spread constraint.
@@ -813,7 +922,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 317
-                            pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                            pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             description: >-
                               The Node label that defines a topology domain, such as
                               topology.kubernetes.io/zone.
@@ -847,6 +956,11 @@ spec:
                             properties:
                               matchLabels:
                                 type: object
+                                x-kubernetes-validations:
+                                  - rule: >-
+                                      self.all(key, key.size() <= 317 &&
+                                      key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                                    message: keys must be label keys, such as team or example.com/team
                                 maxProperties: 16
                                 description: Labels that a pod must have.
                                 additionalProperties:
@@ -873,7 +987,7 @@ spec:
                                     key:
                                       type: string
                                       maxLength: 317
-                                      pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                      pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                       description: The label key.
                                     operator:
                                       type: string
@@ -938,7 +1052,7 @@ spec:
                                             key:
                                               type: string
                                               maxLength: 317
-                                              pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                              pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                               description: The label key.
                                             operator:
                                               type: string
@@ -1000,7 +1114,7 @@ spec:
                                             key:
                                               type: string
                                               maxLength: 317
-                                              pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                              pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                               description: The label key.
                                             operator:
                                               type: string
@@ -1039,6 +1153,11 @@ spec:
                                     properties:
                                       matchLabels:
                                         type: object
+                                        x-kubernetes-validations:
+                                          - rule: >-
+                                              self.all(key, key.size() <= 317 &&
+                                              key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                                            message: keys must be label keys, such as team or example.com/team
                                         maxProperties: 16
                                         description: Labels that a pod must have.
                                         additionalProperties:
@@ -1065,7 +1184,7 @@ spec:
                                             key:
                                               type: string
                                               maxLength: 317
-                                              pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                              pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                               description: The label key.
                                             operator:
                                               type: string
@@ -1099,7 +1218,7 @@ spec:
                                     type: string
                                     minLength: 1
                                     maxLength: 317
-                                    pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                    pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                     description: >-
                                       The Node label that defines a topology domain, such as
                                       kubernetes.io/hostname.
@@ -1133,6 +1252,11 @@ spec:
                                         properties:
                                           matchLabels:
                                             type: object
+                                            x-kubernetes-validations:
+                                              - rule: >-
+                                                  self.all(key, key.size() <= 317 &&
+                                                  key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                                                message: keys must be label keys, such as team or example.com/team
                                             maxProperties: 16
                                             description: Labels that a pod must have.
                                             additionalProperties:
@@ -1159,7 +1283,7 @@ spec:
                                                 key:
                                                   type: string
                                                   maxLength: 317
-                                                  pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                                  pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                                   description: The label key.
                                                 operator:
                                                   type: string
@@ -1193,7 +1317,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 317
-                                        pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                        pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                         description: >-
                                           The Node label that defines a topology domain, such as
                                           kubernetes.io/hostname.
@@ -1217,6 +1341,11 @@ spec:
                                     properties:
                                       matchLabels:
                                         type: object
+                                        x-kubernetes-validations:
+                                          - rule: >-
+                                              self.all(key, key.size() <= 317 &&
+                                              key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                                            message: keys must be label keys, such as team or example.com/team
                                         maxProperties: 16
                                         description: Labels that a pod must have.
                                         additionalProperties:
@@ -1243,7 +1372,7 @@ spec:
                                             key:
                                               type: string
                                               maxLength: 317
-                                              pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                              pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                               description: The label key.
                                             operator:
                                               type: string
@@ -1277,7 +1406,7 @@ spec:
                                     type: string
                                     minLength: 1
                                     maxLength: 317
-                                    pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                    pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                     description: >-
                                       The Node label that defines a topology domain, such as
                                       kubernetes.io/hostname.
@@ -1311,6 +1440,11 @@ spec:
                                         properties:
                                           matchLabels:
                                             type: object
+                                            x-kubernetes-validations:
+                                              - rule: >-
+                                                  self.all(key, key.size() <= 317 &&
+                                                  key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                                                message: keys must be label keys, such as team or example.com/team
                                             maxProperties: 16
                                             description: Labels that a pod must have.
                                             additionalProperties:
@@ -1337,7 +1471,7 @@ spec:
                                                 key:
                                                   type: string
                                                   maxLength: 317
-                                                  pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                                  pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                                   description: The label key.
                                                 operator:
                                                   type: string
@@ -1371,7 +1505,7 @@ spec:
                                         type: string
                                         minLength: 1
                                         maxLength: 317
-                                        pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                        pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                         description: >-
                                           The Node label that defines a topology domain, such as
                                           kubernetes.io/hostname.
@@ -1388,7 +1522,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: >-
                         self.all(key, key.size() <= 317 &&
-                        key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                        key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                       message: keys must be qualified names, such as example.com/team
                     - rule: self.all(key, self[key].matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'))
                       message: >-
@@ -1415,7 +1549,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: >-
                         self.all(key, key.size() <= 317 &&
-                        key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                        key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                       message: keys must be qualified names, such as example.com/team
                     - rule: >-
                         !self.exists(key, key.startsWith('aspen.io/'))
@@ -1463,12 +1597,12 @@ spec:
                               name:
                                 type: string
                                 maxLength: 253
-                                pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                                pattern: '^[a-z0-9]((-*|[.])[a-z0-9])*$'
                                 description: The name of the Secret.
                               key:
                                 type: string
                                 maxLength: 253
-                                pattern: '^[-._a-zA-Z0-9]+$'
+                                pattern: '^[.]?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$'
                                 description: The key.
                               optional:
                                 type: boolean
@@ -1481,12 +1615,12 @@ spec:
                               name:
                                 type: string
                                 maxLength: 253
-                                pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                                pattern: '^[a-z0-9]((-*|[.])[a-z0-9])*$'
                                 description: The name of the ConfigMap.
                               key:
                                 type: string
                                 maxLength: 253
-                                pattern: '^[-._a-zA-Z0-9]+$'
+                                pattern: '^[.]?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$'
                                 description: The key.
                               optional:
                                 type: boolean
@@ -1504,7 +1638,7 @@ spec:
                               fieldPath:
                                 type: string
                                 maxLength: 400
-                                pattern: '^(metadata[.](name|namespace|uid|(labels|annotations)\[.+\])|spec[.](nodeName|serviceAccountName)|status[.](host|pod)IPs?)$'
+                                pattern: '^(metadata[.](name|namespace|uid|(labels|annotations)\[''([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?''\])|spec[.](nodeName|serviceAccountName)|status[.](host|pod)IPs?)$'
                                 description: The path of the field, such as status.hostIP.
                 helperPods:
                   type: object
@@ -1640,12 +1774,12 @@ spec:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                                    pattern: '^[a-z0-9]((-*|[.])[a-z0-9])*$'
                                     description: The name of the Secret.
                                   key:
                                     type: string
                                     maxLength: 253
-                                    pattern: '^[-._a-zA-Z0-9]+$'
+                                    pattern: '^[.]?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$'
                                     description: The key.
                                   optional:
                                     type: boolean
@@ -1658,12 +1792,12 @@ spec:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                                    pattern: '^[a-z0-9]((-*|[.])[a-z0-9])*$'
                                     description: The name of the ConfigMap.
                                   key:
                                     type: string
                                     maxLength: 253
-                                    pattern: '^[-._a-zA-Z0-9]+$'
+                                    pattern: '^[.]?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$'
                                     description: The key.
                                   optional:
                                     type: boolean
@@ -1681,7 +1815,7 @@ spec:
                                   fieldPath:
                                     type: string
                                     maxLength: 400
-                                    pattern: '^(metadata[.](name|namespace|uid|(labels|annotations)\[.+\])|spec[.](nodeName|serviceAccountName)|status[.](host|pod)IPs?)$'
+                                    pattern: '^(metadata[.](name|namespace|uid|(labels|annotations)\[''([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?''\])|spec[.](nodeName|serviceAccountName)|status[.](host|pod)IPs?)$'
                                     description: The path of the field, such as status.hostIP.
                 clientService:
                   type: object
@@ -1699,7 +1833,7 @@ spec:
                       items:
                         type: string
                         maxLength: 49
-                        pattern: '^(([0-9]{1,3}[.]){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:.]+/[0-9]{1,3})$'
+                        pattern: '(?i)^(((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])[.]){3}(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])/([12]?[0-9]|3[0-2])|(([0-9a-f]{1,4}:){7}[0-9a-f]{1,4}|([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?::([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?|[0-9a-f:]+:([0-9]+[.]){3}[0-9]+)/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$'
                         description: An address range in CIDR notation, such as 192.0.2.0/24.
                     type:
                       type: string
@@ -1720,7 +1854,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key, key.size() <= 317 &&
-                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                            key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                           message: keys must be qualified names, such as example.com/team
                         - rule: >-
                             !self.exists(key, key.startsWith('aspen.io/'))
@@ -1848,7 +1982,7 @@ spec:
                                 URL of an S3-compatible store, such as https://minio.example.com:9000.
                                 Defaults to Amazon S3.
                               x-kubernetes-validations:
-                                - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._:]*[A-Za-z0-9])?$')
+                                - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?(:0*([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?$')
                                   message: >-
                                     must be an http:// or https:// URL without a path, such as
                                     https://minio.example.com:9000
@@ -1869,7 +2003,7 @@ spec:
                                 AWS_SECRET_ACCESS_KEY. All its keys become environment variables, so it can
                                 also hold AWS_SESSION_TOKEN. Required unless serviceAccountName is set.
                               x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                   message: must be the name of a Secret, such as backup-credentials
                             caSecret:  # pod-permission
                               type: string
@@ -1879,7 +2013,7 @@ spec:
                                 Name of a Secret in this namespace whose key ca.crt holds the CA certificate
                                 of the endpoint. By default the public CAs are trusted.
                               x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                   message: must be the name of a Secret, such as store-ca
                             addressingStyle:
                               type: string
@@ -1895,7 +2029,7 @@ spec:
                             ServiceAccount of the pods that access this location. With IRSA or EKS Pod
                             Identity, it replaces s3.secret.
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                               message: must be the name of a ServiceAccount, such as backups
                         encryptionSecret:  # pod-permission
                           type: string
@@ -1906,7 +2040,7 @@ spec:
                             and decrypts the backups. Generate the key with "aspenctl backup key". By default
                             backups are not encrypted.
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                               message: must be the name of a Secret, such as backup-key
                         claim:  # pod-permission
                           type: string
@@ -1916,7 +2050,7 @@ spec:
                             Name of a PersistentVolumeClaim in this namespace that holds the backups. Pods on
                             any Node must be able to mount it.
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                               message: must be the name of a PersistentVolumeClaim, such as backups
                         path:
                           type: string
@@ -1958,7 +2092,7 @@ spec:
                             description: >-
                               An endpoint with host and port, such as https://etcd.example.com:2379.
                             x-kubernetes-validations:
-                              - rule: self.matches('^(https?://)?([A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?|[[][0-9A-Fa-f:.]+[]]):[0-9]{1,5}$')
+                              - rule: self.matches('^(https?://)?([A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?|[[][0-9A-Fa-f:.]+[]]):0*([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')
                                 message: must be a host and a port, such as https://etcd.example.com:2379
                         secret:  # pod-permission
                           type: string
@@ -1968,7 +2102,7 @@ spec:
                             Name of a Secret in this namespace with ca.crt, tls.crt and tls.key for connecting
                             to etcd over TLS. By default the connection is plaintext.
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                               message: must be the name of a Secret, such as etcd-client
                         loginSecret:  # pod-permission
                           type: string
@@ -1978,7 +2112,7 @@ spec:
                             Name of a Secret in this namespace with the username and password of an etcd user
                             that has the role root.
                           x-kubernetes-validations:
-                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                               message: must be the name of a Secret, such as etcd-login
                         switch:
                           type: boolean
@@ -2045,7 +2179,7 @@ spec:
                                     URL of an S3-compatible store, such as https://minio.example.com:9000.
                                     Defaults to Amazon S3.
                                   x-kubernetes-validations:
-                                    - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._:]*[A-Za-z0-9])?$')
+                                    - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?(:0*([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?$')
                                       message: >-
                                         must be an http:// or https:// URL without a path, such as
                                         https://minio.example.com:9000
@@ -2067,7 +2201,7 @@ spec:
                                     can also hold AWS_SESSION_TOKEN. Required unless serviceAccountName is
                                     set.
                                   x-kubernetes-validations:
-                                    - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                       message: must be the name of a Secret, such as backup-credentials
                                 caSecret:  # pod-permission
                                   type: string
@@ -2077,7 +2211,7 @@ spec:
                                     Name of a Secret in this namespace whose key ca.crt holds the CA
                                     certificate of the endpoint. By default the public CAs are trusted.
                                   x-kubernetes-validations:
-                                    - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                       message: must be the name of a Secret, such as store-ca
                                 addressingStyle:
                                   type: string
@@ -2093,7 +2227,7 @@ spec:
                                 ServiceAccount of the pods that access this location. With IRSA or EKS Pod
                                 Identity, it replaces s3.secret.
                               x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                   message: must be the name of a ServiceAccount, such as backups
                             encryptionSecret:  # pod-permission
                               type: string
@@ -2104,7 +2238,7 @@ spec:
                                 encrypts and decrypts the backups. Generate the key with "aspenctl backup
                                 key". By default backups are not encrypted.
                               x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                   message: must be the name of a Secret, such as backup-key
                             claim:  # pod-permission
                               type: string
@@ -2114,7 +2248,7 @@ spec:
                                 Name of a PersistentVolumeClaim in this namespace that holds the backups. Pods
                                 on any Node must be able to mount it.
                               x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                   message: must be the name of a PersistentVolumeClaim, such as backups
                             path:
                               type: string
@@ -2182,12 +2316,12 @@ spec:
                           items:
                             type: string
                             maxLength: 253
-                            pattern: '^(https?://)?([A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}$'
+                            pattern: '^(https?://)?([A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\]):0*([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$'
                             description: An endpoint with host and port, such as https://east.example.com:2379.
                         secret:  # pod-permission
                           type: string
                           maxLength: 253
-                          pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                          pattern: '^[a-z0-9]((-*|[.])[a-z0-9])*$'
                           description: >-
                             Name of a Secret in this namespace with ca.crt, tls.crt and tls.key of an
                             administrator of the primary, such as a copy of its Secret NAME-client-tls. By
@@ -2195,7 +2329,7 @@ spec:
                         loginSecret:  # pod-permission
                           type: string
                           maxLength: 253
-                          pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                          pattern: '^[a-z0-9]((-*|[.])[a-z0-9])*$'
                           description: >-
                             Name of a Secret in this namespace with the username and password of a user of the
                             primary that has the role root.
@@ -2235,7 +2369,7 @@ spec:
                                     URL of an S3-compatible store, such as https://minio.example.com:9000.
                                     Defaults to Amazon S3.
                                   x-kubernetes-validations:
-                                    - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._:]*[A-Za-z0-9])?$')
+                                    - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?(:0*([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?$')
                                       message: >-
                                         must be an http:// or https:// URL without a path, such as
                                         https://minio.example.com:9000
@@ -2257,7 +2391,7 @@ spec:
                                     can also hold AWS_SESSION_TOKEN. Required unless serviceAccountName is
                                     set.
                                   x-kubernetes-validations:
-                                    - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                       message: must be the name of a Secret, such as backup-credentials
                                 caSecret:  # pod-permission
                                   type: string
@@ -2267,7 +2401,7 @@ spec:
                                     Name of a Secret in this namespace whose key ca.crt holds the CA
                                     certificate of the endpoint. By default the public CAs are trusted.
                                   x-kubernetes-validations:
-                                    - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                    - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                       message: must be the name of a Secret, such as store-ca
                                 addressingStyle:
                                   type: string
@@ -2283,7 +2417,7 @@ spec:
                                 ServiceAccount of the pods that access this location. With IRSA or EKS Pod
                                 Identity, it replaces s3.secret.
                               x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                   message: must be the name of a ServiceAccount, such as backups
                             encryptionSecret:  # pod-permission
                               type: string
@@ -2294,7 +2428,7 @@ spec:
                                 encrypts and decrypts the backups. Generate the key with "aspenctl backup
                                 key". By default backups are not encrypted.
                               x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                   message: must be the name of a Secret, such as backup-key
                             claim:  # pod-permission
                               type: string
@@ -2304,7 +2438,7 @@ spec:
                                 Name of a PersistentVolumeClaim in this namespace that holds the backups. Pods
                                 on any Node must be able to mount it.
                               x-kubernetes-validations:
-                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                - rule: self.matches('^[a-z0-9]((-*|[.])[a-z0-9])*$')
                                   message: must be the name of a PersistentVolumeClaim, such as backups
                             path:
                               type: string
@@ -2463,7 +2597,7 @@ spec:
                 serviceAccountName:  # pod-permission
                   type: string
                   maxLength: 253
-                  pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                  pattern: '^[a-z0-9]((-*|[.])[a-z0-9])*$'
                   description: >-
                     ServiceAccount of the members' pods. Defaults to the namespace's default ServiceAccount. Changing it
                     starts a rolling restart.
@@ -2502,11 +2636,17 @@ spec:
                             properties:
                               matchLabels:
                                 type: object
+                                x-kubernetes-validations:
+                                  - rule: >-
+                                      self.all(key, key.size() <= 317 &&
+                                      key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                                    message: keys must be label keys, such as team or example.com/team
                                 maxProperties: 256
                                 description: Labels that must be present.
                                 additionalProperties:
                                   type: string
                                   maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                   description: The label value.
                               matchExpressions:
                                 type: array
@@ -2516,10 +2656,14 @@ spec:
                                   type: object
                                   description: A label requirement.
                                   required: [key, operator]
+                                  x-kubernetes-validations:
+                                    - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                                      message: In and NotIn need values, and the other operators take none
                                   properties:
                                     key:
                                       type: string
                                       maxLength: 317
+                                      pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                       description: The label key.
                                     operator:
                                       type: string
@@ -2532,6 +2676,7 @@ spec:
                                       items:
                                         type: string
                                         maxLength: 63
+                                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                         description: A label value.
                           podSelector:
                             type: object
@@ -2545,11 +2690,17 @@ spec:
                             properties:
                               matchLabels:
                                 type: object
+                                x-kubernetes-validations:
+                                  - rule: >-
+                                      self.all(key, key.size() <= 317 &&
+                                      key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                                    message: keys must be label keys, such as team or example.com/team
                                 maxProperties: 256
                                 description: Labels that must be present.
                                 additionalProperties:
                                   type: string
                                   maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                   description: The label value.
                               matchExpressions:
                                 type: array
@@ -2559,10 +2710,14 @@ spec:
                                   type: object
                                   description: A label requirement.
                                   required: [key, operator]
+                                  x-kubernetes-validations:
+                                    - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                                      message: In and NotIn need values, and the other operators take none
                                   properties:
                                     key:
                                       type: string
                                       maxLength: 317
+                                      pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                       description: The label key.
                                     operator:
                                       type: string
@@ -2575,10 +2730,23 @@ spec:
                                       items:
                                         type: string
                                         maxLength: 63
+                                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                         description: A label value.
                           ipBlock:
                             type: object
                             description: Selects IP addresses. Cannot be combined with a selector.
+                            # The cost limit allows 16 exceptions, and CEL reads no hex digits. The operator checks the rest.
+                            x-kubernetes-validations:
+                              - rule: >-
+                                  !has(self.except) || [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15].all(n,
+                                  n >= size(self.except) || [self.cidr.replace('/', '.').split('.')].all(c,
+                                  [self.except[n].replace('/', '.').split('.')].all(e,
+                                  self.cidr.contains(':') == self.except[n].contains(':') &&
+                                  int(e[size(e) - 1]) > int(c[size(c) - 1]) &&
+                                  (self.cidr.contains(':') || [0, 1, 2, 3].all(i, [int(c[4]) - 8 * i].all(bits,
+                                  bits <= 0 || [[128, 64, 32, 16, 8, 4, 2, 1][bits > 8 ? 7 : bits - 1]].all(step,
+                                  int(c[i]) / step == int(e[i]) / step)))))))
+                                message: each range in except must be a part of cidr
                             x-kubernetes-preserve-unknown-fields: true
                             anyOf:
                               - {maxProperties: 2, required: [cidr, except]}
@@ -2587,7 +2755,7 @@ spec:
                               cidr:
                                 type: string
                                 maxLength: 49
-                                pattern: '^(([0-9]{1,3}[.]){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:.]+/[0-9]{1,3})$'
+                                pattern: '(?i)^(((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])[.]){3}(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])/([12]?[0-9]|3[0-2])|(([0-9a-f]{1,4}:){7}[0-9a-f]{1,4}|([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?::([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?|[0-9a-f:]+:([0-9]+[.]){3}[0-9]+)/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$'
                                 description: An address range in CIDR notation, such as 192.0.2.0/24.
                               except:
                                 type: array
@@ -2596,7 +2764,7 @@ spec:
                                 items:
                                   type: string
                                   maxLength: 49
-                                  pattern: '^(([0-9]{1,3}[.]){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:.]+/[0-9]{1,3})$'
+                                  pattern: '(?i)^(((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])[.]){3}(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])/([12]?[0-9]|3[0-2])|(([0-9a-f]{1,4}:){7}[0-9a-f]{1,4}|([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?::([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?|[0-9a-f:]+:([0-9]+[.]){3}[0-9]+)/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$'
                                   description: An address range in CIDR notation, such as 192.0.2.0/24.
                     monitoring:
                       type: array
@@ -2625,11 +2793,17 @@ spec:
                             properties:
                               matchLabels:
                                 type: object
+                                x-kubernetes-validations:
+                                  - rule: >-
+                                      self.all(key, key.size() <= 317 &&
+                                      key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                                    message: keys must be label keys, such as team or example.com/team
                                 maxProperties: 256
                                 description: Labels that must be present.
                                 additionalProperties:
                                   type: string
                                   maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                   description: The label value.
                               matchExpressions:
                                 type: array
@@ -2639,10 +2813,14 @@ spec:
                                   type: object
                                   description: A label requirement.
                                   required: [key, operator]
+                                  x-kubernetes-validations:
+                                    - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                                      message: In and NotIn need values, and the other operators take none
                                   properties:
                                     key:
                                       type: string
                                       maxLength: 317
+                                      pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                       description: The label key.
                                     operator:
                                       type: string
@@ -2655,6 +2833,7 @@ spec:
                                       items:
                                         type: string
                                         maxLength: 63
+                                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                         description: A label value.
                           podSelector:
                             type: object
@@ -2668,11 +2847,17 @@ spec:
                             properties:
                               matchLabels:
                                 type: object
+                                x-kubernetes-validations:
+                                  - rule: >-
+                                      self.all(key, key.size() <= 317 &&
+                                      key.matches('^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                                    message: keys must be label keys, such as team or example.com/team
                                 maxProperties: 256
                                 description: Labels that must be present.
                                 additionalProperties:
                                   type: string
                                   maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                   description: The label value.
                               matchExpressions:
                                 type: array
@@ -2682,10 +2867,14 @@ spec:
                                   type: object
                                   description: A label requirement.
                                   required: [key, operator]
+                                  x-kubernetes-validations:
+                                    - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                                      message: In and NotIn need values, and the other operators take none
                                   properties:
                                     key:
                                       type: string
                                       maxLength: 317
+                                      pattern: ^([a-z0-9]((-*|[.])[a-z0-9])*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                       description: The label key.
                                     operator:
                                       type: string
@@ -2698,10 +2887,23 @@ spec:
                                       items:
                                         type: string
                                         maxLength: 63
+                                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                         description: A label value.
                           ipBlock:
                             type: object
                             description: Selects IP addresses. Cannot be combined with a selector.
+                            # The cost limit allows 16 exceptions, and CEL reads no hex digits. The operator checks the rest.
+                            x-kubernetes-validations:
+                              - rule: >-
+                                  !has(self.except) || [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15].all(n,
+                                  n >= size(self.except) || [self.cidr.replace('/', '.').split('.')].all(c,
+                                  [self.except[n].replace('/', '.').split('.')].all(e,
+                                  self.cidr.contains(':') == self.except[n].contains(':') &&
+                                  int(e[size(e) - 1]) > int(c[size(c) - 1]) &&
+                                  (self.cidr.contains(':') || [0, 1, 2, 3].all(i, [int(c[4]) - 8 * i].all(bits,
+                                  bits <= 0 || [[128, 64, 32, 16, 8, 4, 2, 1][bits > 8 ? 7 : bits - 1]].all(step,
+                                  int(c[i]) / step == int(e[i]) / step)))))))
+                                message: each range in except must be a part of cidr
                             x-kubernetes-preserve-unknown-fields: true
                             anyOf:
                               - {maxProperties: 2, required: [cidr, except]}
@@ -2710,7 +2912,7 @@ spec:
                               cidr:
                                 type: string
                                 maxLength: 49
-                                pattern: '^(([0-9]{1,3}[.]){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:.]+/[0-9]{1,3})$'
+                                pattern: '(?i)^(((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])[.]){3}(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])/([12]?[0-9]|3[0-2])|(([0-9a-f]{1,4}:){7}[0-9a-f]{1,4}|([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?::([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?|[0-9a-f:]+:([0-9]+[.]){3}[0-9]+)/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$'
                                 description: An address range in CIDR notation, such as 192.0.2.0/24.
                               except:
                                 type: array
@@ -2719,7 +2921,7 @@ spec:
                                 items:
                                   type: string
                                   maxLength: 49
-                                  pattern: '^(([0-9]{1,3}[.]){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:.]+/[0-9]{1,3})$'
+                                  pattern: '(?i)^(((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])[.]){3}(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])/([12]?[0-9]|3[0-2])|(([0-9a-f]{1,4}:){7}[0-9a-f]{1,4}|([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?::([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?|[0-9a-f:]+:([0-9]+[.]){3}[0-9]+)/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$'
                                   description: An address range in CIDR notation, such as 192.0.2.0/24.
                 clientNamespaces:
                   type: array
@@ -2772,7 +2974,11 @@ spec:
                         self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
                         !self.matches('^([89]|[1-9][0-9]+) *d') &&
                         (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
-                        duration(self) >= duration('1m') && duration(self) <= duration('168h'))
+                        duration(self) >= duration('1m') && duration(self) <= duration('168h')) &&
+                        (self.matches('(?i)[0-9. ][a-df-z][a-z]* *[+0-9.]') || [double(self.find('(?i)[0-9.]+(e[-+]?[0-9]+)?')) *
+                        (self.matches('(?i)[0-9. ]ns') ? 1e-6 : self.matches('(?i)us') ? 1e-3 : self.matches('(?i)ms|mil') ? 1.0 :
+                        self.matches('(?i)[0-9. ]s') ? 1e3 : self.matches('(?i)m') ? 6e4 : self.matches('(?i)h') ? 36e5 : 864e5)
+                        ].all(ms, ms >= 6e4 && ms <= 6048e5))
                       message: must be a duration from 1m to 168h, such as 10m
                 hibernated:
                   type: boolean
@@ -2802,6 +3008,12 @@ spec:
                   description: >-
                     The spec.storage.className that the operator last applied, or (changing) while it replaces
                     the volumes. Adopted volumes keep their own class until that field changes.
+                defaultAutoCompaction:
+                  type: string
+                  maxLength: 16
+                  description: >-
+                    The history that the members retain if spec.settings.autoCompaction is unset. If absent, they
+                    retain all history.
                 volumeSize:
                   type: string
                   maxLength: 20

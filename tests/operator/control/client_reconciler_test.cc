@@ -20,6 +20,22 @@ class ClientReconcilerTest : public testing::Test {
     world_.kube.put(resources::aspen_clients,
                     {{"metadata", {{"namespace", space}, {"name", name}}}, {"spec", spec}});
   }
+  void ask_full(const std::string& space, const std::string& name, Json spec = Json::object()) {
+    spec["fullAccess"] = true;
+    spec["clusterNamespace"] = "blue";
+    ask(space, name, spec);
+  }
+  void edit_client(const std::string& space, const std::string& name, const char* patch) {
+    Json client = world_.kube.get(resources::aspen_clients, {space, name});
+    client.merge_patch(Json::parse(patch));
+    world_.kube.put(resources::aspen_clients, client);
+  }
+  // A client with its Secret and status, as release 0.5.0 left them.
+  void inherit(const std::string& name) {
+    ask_full("blue", name);
+    ASSERT_TRUE(look_at("blue", name).ready);
+    edit_client("blue", name, R"({"spec": {"fullAccess": null}, "status": {"access": null}})");
+  }
   void reconcile() {
     world_.look();
     result_ = reconciler_.reconcile(world_.key, world_.source.get_token());
@@ -70,8 +86,8 @@ class ClientReconcilerTest : public testing::Test {
 };
 
 TEST_F(ClientReconcilerTest, AClientGetsItsSecretOnceAndForItself) {
-  ask("blue", "shop", {{"secretName", "kv"}});
-  ask("blue", "web", Json::object());
+  ask_full("blue", "shop", {{"secretName", "kv"}});
+  ask_full("blue", "web");
   EXPECT_TRUE(look_at("blue", "shop").ready);
   const Json kv = secret("blue", "kv");
   ASSERT_FALSE(kv.is_null());
@@ -88,7 +104,7 @@ TEST_F(ClientReconcilerTest, AClientGetsItsSecretOnceAndForItself) {
 }
 
 TEST_F(ClientReconcilerTest, AnotherNamespaceNeedsTheClustersConsent) {
-  ask("green", "shop", {{"clusterNamespace", "blue"}});
+  ask_full("green", "shop");
   EXPECT_TRUE(has(look_at("green", "shop").message, "spec.clientNamespaces does not list green"));
   EXPECT_TRUE(secret("green", "shop").is_null());
   world_.ask_for(1, {{"clientNamespaces", {"green"}}});
@@ -99,7 +115,7 @@ TEST_F(ClientReconcilerTest, AnotherNamespaceNeedsTheClustersConsent) {
 TEST_F(ClientReconcilerTest, ANamespaceThatLosesItsPermissionLosesItsSecret) {
   const Json foreign = world_.kube.put(resources::secrets,
                                        {{"metadata", {{"namespace", "green"}, {"name", "web"}}}});
-  for (const char* name : {"shop", "web"}) ask("green", name, {{"clusterNamespace", "blue"}});
+  for (const char* name : {"shop", "web"}) ask_full("green", name);
   world_.ask_for(1, {{"clientNamespaces", {"green"}}});
   ASSERT_TRUE(look_at("green", "shop").ready);
   world_.kube.erase(resources::aspen_clusters, world_.key);
@@ -163,13 +179,121 @@ TEST_F(ClientReconcilerTest, AccessEndsWithTheClientOrItsRequestOrThePermission)
 
 TEST_F(ClientReconcilerTest, NoCertificateIsIssuedBeforeItsLimitsAreInForce) {
   ask_access("blue", "shop", {{"/blue/", "Read"}});
-  EXPECT_TRUE(has(look_at("blue", "shop").message, "need a cluster with spec.auth"));
+  EXPECT_TRUE(has(look_at("blue", "shop").message, "Enable spec.auth on the cluster"));
   allow();
   world_.nodes.answer = tl::unexpected(ChangeFailure{{}, "an old member"});
   EXPECT_TRUE(has(look_at("blue", "shop").message, "an old member"));
   EXPECT_TRUE(secret("blue", "shop").is_null());
   world_.nodes.answer = {};
   EXPECT_TRUE(look_at("blue", "shop").ready);
+}
+
+TEST_F(ClientReconcilerTest, AClusterThatCannotLimitACertificateIssuesNoneByDefault) {
+  ask("blue", "plain", Json::object());
+  ask("blue", "shop", Json::parse(R"({"access": [{"prefix": "/blue/", "access": "Read"}]})"));
+  for (const Json& spec : {Json::object(), Json{{"auth", {{"enabled", false}}}}}) {
+    world_.ask_for(1, spec);
+    for (const char* name : {"plain", "shop"}) {
+      const api::Client::Status status = look_at("blue", name);
+      EXPECT_FALSE(status.ready);
+      EXPECT_TRUE(has(status.message, "spec.auth") && has(status.message, "spec.fullAccess"));
+      EXPECT_TRUE(secret("blue", name).is_null());
+    }
+  }
+}
+
+TEST_F(ClientReconcilerTest, AWildcardIsNoConsentToFullAccess) {
+  ask_full("green", "shop");
+  world_.ask_for(1, {{"clientNamespaces", {"*"}}});
+  EXPECT_TRUE(has(look_at("green", "shop").message, "name green explicitly"));
+  EXPECT_TRUE(secret("green", "shop").is_null());
+}
+
+TEST_F(ClientReconcilerTest, FullAccessStaysWithinTheOwnersRulesAndEndsWithTheClient) {
+  allow_rules(R"([{"namespaces": ["green"], "prefix": "", "access": "ReadWrite"},
+                  {"namespaces": ["red"], "prefix": "/red/", "access": "ReadWrite"}])");
+  for (const char* space : {"green", "red"}) ask_full(space, "shop");
+  EXPECT_TRUE(look_at("green", "shop").ready);
+  EXPECT_TRUE(may("green/shop", writing, "anything"));
+  EXPECT_TRUE(has(look_at("red", "shop").message, "does not let namespace red"));
+  EXPECT_FALSE(may("red/shop", reading, "anything"));
+  world_.kube.erase(resources::aspen_clients, {"green", "shop"});
+  reconcile();
+  EXPECT_FALSE(may("green/shop", reading, "anything"));
+}
+
+TEST_F(ClientReconcilerTest, AClientOfTheFormerReleaseKeepsItsAccess) {
+  inherit("shop");
+  const Json before = secret("blue", "shop");
+  // The upgrade finds the cluster deleted.
+  const Json cluster = world_.kube.get(resources::aspen_clusters, world_.key);
+  world_.kube.erase(resources::aspen_clusters, world_.key);
+  EXPECT_FALSE(look_at("blue", "shop").ready);
+  world_.kube.put(resources::aspen_clusters, cluster);
+  const api::Client::Status status = look_at("blue", "shop");
+  EXPECT_TRUE(status.ready && has(status.message, "keeps the full access"));
+  EXPECT_EQ(status.access, api::Client::Access::full);
+  EXPECT_EQ(secret("blue", "shop"), before);
+  world_.clock.advance(std::chrono::hours(24 * 70));
+  EXPECT_GT(look_at("blue", "shop").not_after, status.not_after);
+  world_.kube.erase(resources::secrets, {"blue", "c-ca"});
+  reconcile();
+  static_cast<void>(world_.pass());
+  EXPECT_TRUE(look_at("blue", "shop").ready);
+  EXPECT_EQ(read_secret(secret("blue", "shop"))->authorities,
+            read_secret(secret("blue", "c-ca"))->authorities);
+  allow();
+  EXPECT_EQ(look_at("blue", "shop").legacy_access_to, "");
+}
+
+TEST_F(ClientReconcilerTest, ATenantCannotPassForAClientOfTheFormerRelease) {
+  for (const char* name : {"moved", "other", "copy"}) inherit(name);
+  // The certificate of another client, and a client that comes from another cluster.
+  Json copy = secret("blue", "copy");
+  copy["data"] = secret("blue", "other")["data"];
+  world_.kube.put(resources::secrets, copy);
+  edit_client("blue", "moved", R"({"status": {"access": "Full", "legacyAccessTo": "blue/d"}})");
+  // A new client has no status, whatever its Secret holds.
+  edit_client("blue", "other", R"({"status": null})");
+  world_.clock.advance(std::chrono::hours(24 * 70));
+  for (const char* name : {"copy", "moved", "other"}) {
+    const Json before = secret("blue", name);
+    EXPECT_TRUE(has(look_at("blue", name).message, "is not renewed")) << name;
+    EXPECT_EQ(secret("blue", name), before);
+  }
+}
+
+TEST_F(ClientReconcilerTest, AccessEndsAlsoIfTheClusterComesBackWithoutSpecAuth) {
+  allow();
+  for (const char* name : {"gone", "kept"}) ask_access("green", name, {{"/green/", "Read"}});
+  reconcile();
+  world_.kube.erase(resources::aspen_clients, {"green", "gone"});
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  world_.nodes.reports.begin()->second.auth_enforced = true;
+  static_cast<void>(world_.pass());
+  ask_access("green", "new", {{"/green/", "Read"}});
+  reconcile();
+  EXPECT_TRUE(may("green/kept", reading, "/green/a"));
+  EXPECT_FALSE(may("green/gone", reading, "/green/a") || may("green/new", reading, "/green/a"));
+}
+
+TEST_F(ClientReconcilerTest, ACAThatOutlivesItsVolumesStartsNoClusterWithoutAuth) {
+  allow();
+  static_cast<void>(world_.pass());
+  world_.orphan_and_apply_again();
+  for (const ApiResource* kind :
+       {&resources::stateful_sets, &resources::pods, &resources::claims}) {
+    for (const Json& each : world_.kube.all(*kind)) world_.kube.erase(*kind, namespaced_name(each));
+  }
+  const auto starts = [this] {
+    for (int i = 0; i < 6; ++i) static_cast<void>(world_.pass());
+    return !world_.kube.get(resources::stateful_sets, world_.key).is_null();
+  };
+  world_.ask_for(1);
+  EXPECT_FALSE(starts());
+  EXPECT_TRUE(has(world_.condition("Degraded").message, "delete the Secret, or set spec.auth"));
+  world_.kube.erase(resources::secrets, {"blue", "c-ca"});
+  EXPECT_TRUE(starts());
 }
 
 TEST_F(ClientReconcilerTest, ARefusedChangeHoldsUpOnlyItsOwnClient) {
@@ -209,8 +333,8 @@ TEST_F(ClientReconcilerTest, APausedClusterWithdrawsAccessAndGrantsNone) {
 
 TEST_F(ClientReconcilerTest, AClientThatCannotLogInIsNotReady) {
   allow({{"enabled", false}});
-  ask_access("green", "shop", {{"/green/", "Read"}});
-  ask("blue", "plain", Json::object());
+  ask_full("green", "shop", {{"serviceAccountName", "app"}});
+  ask_full("blue", "plain");
   EXPECT_TRUE(has(look_at("green", "shop").message, "service accounts cannot log in"));
   EXPECT_FALSE(secret("green", "shop").is_null());
   EXPECT_TRUE(look_at("blue", "plain").ready);
@@ -221,7 +345,7 @@ TEST_F(ClientReconcilerTest, AClientThatCannotLogInIsNotReady) {
 }
 
 TEST_F(ClientReconcilerTest, ItsSecretIsAdoptedWhenItHasNoOwner) {
-  ask("blue", "shop", Json::object());
+  ask_full("blue", "shop");
   reconcile();
   world_.orphan_and_apply_again();
   EXPECT_TRUE(look_at("blue", "shop").ready);
@@ -231,13 +355,13 @@ TEST_F(ClientReconcilerTest, ItsSecretIsAdoptedWhenItHasNoOwner) {
 TEST_F(ClientReconcilerTest, SomebodyElsesSecretIsLeftAlone) {
   const Json foreign = world_.kube.put(resources::secrets,
                                        {{"metadata", {{"namespace", "blue"}, {"name", "shop"}}}});
-  ask("blue", "shop", Json::object());
+  ask_full("blue", "shop");
   EXPECT_TRUE(has(look_at("blue", "shop").message, "does not belong to this AspenClient"));
   EXPECT_EQ(secret("blue", "shop"), foreign);
 }
 
 TEST_F(ClientReconcilerTest, TheCertificateIsRenewedBeforeItEndsAndWithAnotherCA) {
-  ask("blue", "shop", Json::object());
+  ask_full("blue", "shop");
   const std::int64_t end = look_at("blue", "shop").not_after;
   world_.clock.advance(std::chrono::hours(24 * 50));
   EXPECT_EQ(look_at("blue", "shop").not_after, end);
@@ -257,13 +381,13 @@ TEST_F(ClientReconcilerTest, WhatCannotBeGivenIsSaid) {
   world_.look();
   static_cast<void>(reconciler_.reconcile({"blue", "d"}, {}));
   EXPECT_EQ(look_at("blue", "x").message, "there is no AspenCluster blue/d");
-  ask("blue", "plain", Json::object());
+  ask_full("blue", "plain");
   world_.ask_for(1, {{"tls", {{"mode", "Disabled"}}}});
   EXPECT_TRUE(has(look_at("blue", "plain").message, "has TLS disabled"));
 }
 
 TEST_F(ClientReconcilerTest, OfTwoClientsThatNameOneSecretTheFirstKeepsIt) {
-  for (const char* name : {"a", "b"}) ask("blue", name, {{"secretName", "kv"}});
+  for (const char* name : {"a", "b"}) ask_full("blue", name, {{"secretName", "kv"}});
   EXPECT_TRUE(look_at("blue", "a").ready);
   const Json first = secret("blue", "kv");
   EXPECT_TRUE(has(look_at("blue", "b").message, "does not belong to this AspenClient"));
@@ -273,7 +397,7 @@ TEST_F(ClientReconcilerTest, OfTwoClientsThatNameOneSecretTheFirstKeepsIt) {
 TEST_F(ClientReconcilerTest, RestsWithoutClientsAndWritesNothingWithoutTheLease) {
   reconcile();
   EXPECT_EQ(result_.again, Duration());
-  ask("blue", "shop", Json::object());
+  ask_full("blue", "shop");
   world_.leads = false;
   reconcile();
   EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
@@ -288,7 +412,7 @@ TEST_F(ClientReconcilerTest, TheRolesOfANamespaceThatWasNotListedAreLeftAlone) {
 }
 
 TEST_F(ClientReconcilerTest, AnOldSecretGetsNoCertificateOfAClusterThatHasYetToEnableAuth) {
-  ask("blue", "shop", Json::object());
+  ask_full("blue", "shop");
   reconcile();
   const Json before = secret("blue", "shop");
   world_.kube.erase(resources::secrets, {"blue", "c-ca"});

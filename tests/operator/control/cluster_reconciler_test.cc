@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "operator/control/job_words.h"
 #include "tests/operator/control/pass_world.h"
 
 namespace aspen::control {
@@ -39,7 +40,10 @@ TEST(ClusterReconciler, TellsWhatIsWrongWithAResourceThatItCannotUse) {
   ASSERT_EQ(world.events_of("SpecInvalid").size(), 1U);
   EXPECT_NE(text_field(world.events_of("SpecInvalid")[0], {"note"}).find("replicas"),
             std::string::npos);
-  EXPECT_TRUE(world.kube.writes().empty());
+  EXPECT_EQ(world.kube.writes().size(), 1U) << "only the status";
+  const Json stored = world.kube.get(resources::aspen_clusters, world.key);
+  ASSERT_NE(condition_in(stored, "Degraded"), nullptr);
+  EXPECT_TRUE(has(text_field(*condition_in(stored, "Degraded"), {"message"}), "spec.replicas"));
 }
 
 // A cluster of the same name after it begins from nothing: its children are written anew.

@@ -483,6 +483,8 @@ TEST_F(WorkloadTest, AnotherClassReplacesAVolumeOnlyAfterAProbeOfThatClass) {
   exchange_workload();
   EXPECT_EQ(workload()["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"], "fast");
   EXPECT_TRUE(has(degraded(), "fast does not exist")) << degraded();
+  EXPECT_EQ(world_.condition("Resizing").reason, "Blocked");
+  EXPECT_EQ(world_.condition("Resizing").message, degraded());
   world_.kube.put(resources::storage_classes, {{"metadata", {{"name", "fast"}}}});
   passes();
   EXPECT_EQ(probe()["spec"]["storageClassName"], "fast");
@@ -495,6 +497,68 @@ TEST_F(WorkloadTest, AnotherClassReplacesAVolumeOnlyAfterAProbeOfThatClass) {
   warn_about(workload(), "pvc data-c-1 is being deleted");
   passes();
   EXPECT_EQ(degraded(), "");
+}
+
+class ProbeTest : public WorkloadTest {
+ protected:
+  ProbeTest() {
+    use_class(true);
+    world_.kube.put(resources::storage_classes, {{"metadata", {{"name", "fast"}}}});
+    world_.ask_for(3, {{"storage", {{"className", "fast"}}}});
+    passes(1);
+    exchange_workload();
+  }
+  void edit_probe(const Json& metadata) {
+    Json object = probe();
+    object["metadata"]["creationTimestamp"] = timestamp();
+    object["metadata"].merge_patch(metadata);
+    world_.kube.put(resources::claims, object);
+  }
+  // Whether there is a new probe after that time.
+  bool is_recreated_after(int wait) {
+    const Json uid = probe()["metadata"]["uid"];
+    world_.clock.advance(std::chrono::seconds(wait));
+    passes();
+    return !probe().is_null() && probe()["metadata"]["uid"] != uid;
+  }
+  const std::string node_ = "volume.kubernetes.io/selected-node";
+};
+
+TEST_F(ProbeTest, IsRecreatedWithABackoffAfterItsProvisionerGaveUp) {
+  warn_about(probe(), "the pool is full");
+  for (const int backoff : {30, 60, 120, 240, 480, 480}) {
+    edit_probe({{"annotations", {{node_, nullptr}}}});
+    EXPECT_FALSE(is_recreated_after(backoff - 1)) << backoff;
+    EXPECT_TRUE(is_recreated_after(1)) << backoff;
+    EXPECT_EQ(probe()["metadata"]["annotations"][node_], "node-1");
+    EXPECT_TRUE(has(degraded(), "the pool is full")) << degraded();
+  }
+  EXPECT_EQ(claims_deleted(), 0U);
+  bind_probe();
+  passes(1);
+  EXPECT_EQ(claims_deleted(), 1U);
+  EXPECT_FALSE(has(degraded(), "the pool is full"));
+}
+
+TEST_F(ProbeTest, FollowsItsMemberToAnotherNode) {
+  edit_probe({{"annotations", {{node_, "node-9"}}}});
+  EXPECT_TRUE(is_recreated_after(30));
+  EXPECT_EQ(probe()["metadata"]["annotations"][node_], "node-1");
+  EXPECT_EQ(degraded(), "");
+}
+
+TEST_F(ProbeTest, ThatNeverEndsIsReported) {
+  edit_probe({{"deletionTimestamp", timestamp()}});
+  EXPECT_FALSE(is_recreated_after(expansion_seconds_max));
+  EXPECT_TRUE(has(degraded(), "still terminating")) << degraded();
+}
+
+TEST_F(WorkloadTest, AStoredRangeThatIsInvalidClosesTheLoadBalancerAndIsReported) {
+  world_.ask_for(3, {{"clientService",
+                      {{"type", "LoadBalancer"}, {"loadBalancerSourceRanges", {"300.0.0.0/8"}}}}});
+  passes();
+  EXPECT_EQ(world_.kube.get(resources::services, name_of("c-client"))["spec"]["type"], "ClusterIP");
+  EXPECT_TRUE(has(degraded(), "300.0.0.0/8")) << degraded();
 }
 
 TEST_F(WorkloadTest, ReplacesNoVolumeWhileTheBudgetIsRefused) {

@@ -20,8 +20,63 @@ def _etcd(*endpoints):
     return {"bootstrap": {"etcd": {"endpoints": list(endpoints)}}}
 
 
+def ranges(*texts):
+    return {"clientService": {"type": "LoadBalancer", "loadBalancerSourceRanges": list(texts)}}
+
+
+def peers(name, **peer):
+    return {"networkPolicy": {name: [peer]}}
+
+
+def _block(name, cidr, *excepted):
+    return peers(name, ipBlock={"cidr": cidr, "except": list(excepted)})
+
+
+def _from(**source):
+    return {"env": [{"name": "A", "valueFrom": source}]}
+
+
+_LISTS = ("clients", "monitoring")
+_MALFORMED = ("300.0.113.0/24", "010.0.0.0/8", "10.0.0.0/08", "10.0.0.0/33", "1:2/16", "::/129",
+              "1::2::/32", "12345::/16")
+_HOST_BITS = ("203.0.113.7/24", "10.128.0.0/8", "10.64.0.0/9", "1.0.0.0/0", "2001:db8::7/64")
+_SPREAD = {"maxSkew": 1, "topologyKey": "zone", "whenUnsatisfiable": "DoNotSchedule"}
+
+# ---- what the Service, the NetworkPolicy, a pod or aspen-node would refuse: specification, message
+_PASSED_ON = [
+    *[(ranges(text), "loadBalancerSourceRanges[0]") for text in _MALFORMED],
+    *[(ranges("10.0.0.0/8", text), "bits set after its prefix") for text in _HOST_BITS],
+    *[(_block(name, text), "bits set after its prefix") for name in _LISTS for text in _HOST_BITS],
+    *[(_block(name, "10.0.0.0/9", "10.1.0.0/16", text), "must be a part of cidr") for name in _LISTS
+      for text in ("10.128.0.0/16", "11.0.0.0/16", "10.0.0.0/9", "0.0.0.0/0", "fd00::/16")],
+    *[(peers(name, **{kind: selector}), text)
+      for name in _LISTS for kind in ("podSelector", "namespaceSelector") for selector, text in (
+          ({"matchLabels": {"my team": "a"}}, "must be label keys"),
+          ({"matchLabels": {"team": "a b"}}, "matchLabels.team"),
+          ({"matchExpressions": [{"key": "a b", "operator": "Exists"}]}, "[0].key"),
+          ({"matchExpressions": [{"key": "a", "operator": "In"}]}, "need values"),
+          ({"matchExpressions": [{"key": "a", "operator": "In", "values": ["-"]}]}, "values[0]"))],
+    ({"clientService": {"annotations": {"a..b/c": ""}}}, "spec.clientService.annotations"),
+    ({"podLabels": {"a.-b/c": ""}}, "spec.podLabels"),
+    ({"serviceAccountName": "a..b"}, "spec.serviceAccountName"),
+    (_to(claim="a-.b"), "spec.backup.to.claim"),
+    (_to(s3={**S3, "endpoint": "https://minio:65536"}), "spec.backup.to.s3.endpoint"),
+    (_etcd("etcd:65536"), "endpoints[0]"),
+    ({"standby": {"source": {"endpoints": ["east:0"]}}}, "endpoints[0]"),
+    (_from(secretKeyRef={"name": "a", "key": "..a"}), "secretKeyRef.key"),
+    (_from(fieldRef={"fieldPath": "metadata.labels[team]"}), "fieldRef.fieldPath"),
+    ({"placement": {"topologySpreadConstraints": [_SPREAD, _SPREAD]}}, "the same topologyKey"),
+    ({"replaceAfter": "30 seconds"}, "spec.replaceAfter"),
+    *[({"settings": {key: value}}, f"spec.settings.{key}") for key, value in (
+        ("autoCompaction", "500d"), ("autoCompaction", "999ms"), ("autoCompaction", "9999h61m"),
+        ("electionTimeout", "2 mins"), ("heartbeatInterval", "500us"),
+        ("watchProgressInterval", "2 days"), ("memoryLimit", "1e8"), ("quotaBytes", "100 bytes"),
+        ("snapshotRate", "2TiB"), ("segmentBytes", "1 GiB"))],
+]
+
 # ---- at creation: title, specification, part of the message
 AT_CREATION = [
+    *[(str(spec), spec, text) for spec, text in _PASSED_ON],
     ("growth without a limit", {"storage": {"autoGrow": {}}}, "spec.storage.autoGrow.limit"),
     ("a limit that is no size", {"storage": {"autoGrow": {"limit": "much"}}}, "such as 100Gi"),
     ("a standby of nothing", {"standby": {"source": {}}}, "exactly one of endpoints and backup"),
@@ -352,6 +407,15 @@ AT_CHANGE = [
 
 # ---- what has to pass, at creation
 GOOD = [
+    ("ranges", ranges("0.0.0.0/0", "10.128.0.0/9", "203.0.113.7/32", "::/0", "2001:DB8::/32",
+                      "1:2:3:4:0:0:0:0/64", "fd00::7/128", "64:ff9b::192.0.2.0/120")),
+    ("as many ranges as there may be", ranges(*["203.100.113.128/25"] * 1000)),
+    ("exceptions", _block("clients", "10.0.0.0/9", "10.127.0.0/16", "10.0.0.1/32")),
+    ("exceptions from all", _block("monitoring", "0.0.0.0/0", "192.168.0.0/16")),
+    ("a label as a variable", _from(fieldRef={"fieldPath": "metadata.labels['a.b--c/d']"})),
+    ("the last port", _etcd("etcd:65535")),
+    *[(f"history for {kept}", {"settings": {"autoCompaction": kept}})
+      for kept in ("off", "1s", "1000 ms", "10000h", "1d 12h", "1e3s", "90 mins")],
     ("backups each night", _schedule("0 3 * * *")),
     ("backups at odd times", _schedule("*/15 8-18,22 1,15 JAN-jun mon-FRI")),
     ("ranges that wrap around", _schedule("0 22-2 * NOV-FEB MON-SUN")),

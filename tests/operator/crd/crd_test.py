@@ -8,7 +8,7 @@ import sys
 import time
 
 import api_server
-from bad_specs import AT_CHANGE, AT_CREATION, BACKUPS, CLIENTS, GOOD, NAMES
+from bad_specs import AT_CHANGE, AT_CREATION, BACKUPS, CLIENTS, GOOD, NAMES, peers, ranges
 from cluster import wait_until
 from pod_permission_test import guarded
 from verdict import check, must, run_main, skip_without, told
@@ -131,6 +131,24 @@ def check_peers(server):
         status, answer = merge(server, f"{CLUSTERS}/typo", {"spec": spec})
         check(status == 200, f"{spec} with a stored typo: {answer.get('message')}")
     server.call("DELETE", f"{CLUSTERS}/typo")
+
+
+def check_ranges(server):
+    """A stored range with host bits blocks no update, even where no rule is ratcheted."""
+    def specs(text):
+        return [ranges(text), *(peers(name, ipBlock={"cidr": text})
+                                for name in ("clients", "monitoring"))]
+
+    path = f"{CLUSTERS}/ranges"
+    for stored, other, good in zip(*map(specs, ("10.0.0.1/8", "10.0.0.2/8", "10.0.0.0/8"))):
+        store_unchecked(server, "ranges", stored)
+        for body, part in (({"status": {"leader": "a"}}, "/status"),
+                           ({"spec": {"replicas": 5}}, "")):
+            status, answer = merge(server, path + part, body)
+            check(status == 200, f"{body} with {stored}: {answer.get('message')}")
+        refused(other, merge(server, path, {"spec": other}), "bits set after its prefix")
+        check(merge(server, path, {"spec": good})[0] == 200, f"{stored} is corrected")
+        server.call("DELETE", path)
 
 
 def check_auth(server):
@@ -515,6 +533,7 @@ def main():
         check_auth(server)
         check_peers(server)
         change_transport(server)
+        check_ranges(server)
         change_default_version(server, version)
         fill_in(server, version)
         show(server)

@@ -9,6 +9,8 @@ aspen_python_test(operator_deletion_test LABEL interop EXTENDED TIMEOUT 300
   NEEDS aspen-node aspenctl aspen-operator SCRIPT deletion_test.py)
 aspen_python_test(operator_snapshot_test LABEL interop EXTENDED
   NEEDS aspen-node aspenctl aspen-operator SCRIPT snapshot_test.py)
+aspen_python_test(operator_clients_test LABEL interop EXTENDED TIMEOUT 300
+  NEEDS aspenctl aspen-operator SCRIPT clients_test.py)
 aspen_python_test(operator_auth_test LABEL interop EXTENDED TIMEOUT 300
   NEEDS aspen-node aspenctl aspen-operator SCRIPT auth_test.py)
 aspen_python_test(operator_migration_test LABEL interop EXTENDED TIMEOUT 300

@@ -450,7 +450,7 @@ class Workloads:
 
     def _collect_garbage(self):
         kinds = ("aspenclusters", "statefulsets", "services", "configmaps", "secrets", "pods",
-                 "persistentvolumeclaims", "poddisruptionbudgets")
+                 "persistentvolumeclaims", "poddisruptionbudgets", "aspenclients")
         lists = {plural: self.objects.list(plural)[0] for plural in kinds}
         alive = {item["metadata"]["uid"] for items in lists.values() for item in items}
         alive |= {job["metadata"]["uid"] for job in self.objects.list("jobs")[0]}

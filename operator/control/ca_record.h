@@ -1,0 +1,16 @@
+// Records on the CA's Secret that its certificates rely on authentication. The CA can outlive the
+// volumes, and with them the users and roles that limited those certificates.
+//
+// Owner and thread: the pass.
+#pragma once
+
+#include "operator/control/cluster_api.h"
+#include "operator/control/step_result.h"
+#include "operator/plan/facts.h"
+
+namespace aspen::control {
+
+// Writes the record. The obstacle is `foreign` if the cluster must not start with this CA.
+[[nodiscard]] StepResult<> guard_limited_certificates(ClusterApi& api, const plan::Facts& facts);
+
+}  // namespace aspen::control

@@ -1,0 +1,121 @@
+#include "operator/plan/credentials.h"
+
+#include <algorithm>
+
+#include "node/base/assert.h"
+#include "operator/plan/access.h"
+#include "operator/plan/enforcement.h"
+
+namespace aspen::plan {
+namespace {
+
+using ClientAccess = api::Client::Access;
+
+// "*" is no consent: it includes namespaces that the owner has never heard of.
+bool owner_consents(const api::Cluster& cluster, const api::Client& client) {
+  return client.space == cluster.space ||
+         std::ranges::count(cluster.spec.client_namespaces, client.space) > 0;
+}
+
+// Safety: tenants cannot write a status, and the record names the cluster because they can change
+// spec.cluster. Only an operator that knew no spec.fullAccess leaves the access unrecorded.
+std::string legacy_record(const api::Cluster& cluster, const api::Client& client,
+                          const CredentialFacts& facts) {
+  ASPEN_ASSERT(facts.has_secret || !facts.signed_by_cluster);
+  const std::string name = cluster.space + "/" + cluster.name;
+  const bool inherits = client.status.access == ClientAccess::unrecorded && facts.signed_by_cluster;
+  return inherits || client.status.legacy_access_to == name ? name : std::string();
+}
+
+std::string unapplied_message(const CredentialFacts& facts) {
+  return facts.unapplied.empty() ? "" : "the permissions cannot be applied: " + facts.unapplied;
+}
+
+std::string full_access_refusal(const api::Client& client, const CredentialFacts& facts) {
+  return std::string(facts.has_secret ? "the certificate is not renewed"
+                                      : "no certificate is issued") +
+         ": the cluster does not enforce authentication, so it would have all permissions, even "
+         "after this AspenClient is deleted. Enable spec.auth on the cluster and list the keys in "
+         "spec.access here, or " +
+         (client.full_access
+              ? "have the cluster's spec.clientNamespaces name " + client.space + " explicitly"
+              : "set spec.fullAccess to true");
+}
+
+// The members limit the certificate to its role, or are about to.
+CredentialPlan plan_limited(const api::Cluster& cluster, const api::Client& client,
+                            const CredentialFacts& facts) {
+  const bool managed = cluster.spec.auth.has_value();
+  ASPEN_ASSERT(!managed || cluster.spec.auth->enabled);
+  // Authentication is enabled last, and an error in that step concerns every client.
+  const bool applied = managed && facts.unapplied.empty();
+  const bool enforced = applied || last_enforced(cluster.status).value_or(false);
+  ASPEN_ASSERT(managed || enforced);
+  CredentialPlan plan;
+  plan.issue = applied || (enforced && facts.has_secret) ||
+               (!managed && client.full_access && owner_consents(cluster, client));
+  if (!managed) {
+    plan.status.message =
+        "the cluster enforces authentication but has no spec.auth, so the operator grants no "
+        "permissions";
+  } else {
+    plan.status.message =
+        applied ? grant_of(client, *cluster.spec.auth).refusal : unapplied_message(facts);
+  }
+  plan.status.ready = plan.status.message.empty();
+  if (plan.issue || facts.has_secret)
+    plan.status.access = enforced ? ClientAccess::limited : ClientAccess::full;
+  if (!enforced) plan.status.legacy_access_to = legacy_record(cluster, client, facts);
+  return plan;
+}
+
+// Every certificate has all permissions.
+CredentialPlan plan_unlimited(const api::Cluster& cluster, const api::Client& client,
+                              const CredentialFacts& facts) {
+  ASPEN_ASSERT(!cluster.spec.auth || !cluster.spec.auth->enabled);
+  CredentialPlan plan;
+  api::Client::Status& status = plan.status;
+  status.legacy_access_to = legacy_record(cluster, client, facts);
+  const bool granted = client.full_access && owner_consents(cluster, client);
+  plan.issue = granted || !status.legacy_access_to.empty();
+  if (plan.issue || facts.has_secret) status.access = ClientAccess::full;
+  if (!plan.issue) {
+    status.message = full_access_refusal(client, facts);
+  } else if (!facts.unapplied.empty()) {
+    status.message = unapplied_message(facts);
+  } else if (!client.service_account.empty()) {
+    status.message =
+        "service accounts cannot log in while the cluster does not enforce authentication: use the "
+        "certificate in Secret " +
+        client.secret;
+  }
+  status.ready = status.message.empty();
+  ASPEN_ASSERT(plan.issue || !status.ready);
+  if (status.ready && !granted) {
+    status.message =
+        "the certificate keeps the full access that an earlier release gave it, even after this "
+        "AspenClient is deleted. To limit it, enable spec.auth on the cluster and list the keys in "
+        "spec.access here";
+  }
+  return plan;
+}
+
+}  // namespace
+
+CredentialPlan plan_credential(const api::Cluster& cluster, const api::Client& client,
+                               const CredentialFacts& facts) {
+  ASPEN_ASSERT(is_open_to(cluster, client.space));
+  return limits_certificates(cluster) ? plan_limited(cluster, client, facts)
+                                      : plan_unlimited(cluster, client, facts);
+}
+
+bool limits_certificates(const api::Cluster& cluster) {
+  return cluster.spec.auth ? cluster.spec.auth->enabled
+                           : last_enforced(cluster.status).value_or(false);
+}
+
+bool frees_limited_certificates(const Facts& facts) {
+  return is_new_cluster(facts) && !facts.cluster.spec.auth && !facts.cluster.spec.restore;
+}
+
+}  // namespace aspen::plan

@@ -1,0 +1,36 @@
+// Whether an AspenClient gets a certificate, and what its status says. A cluster that does not
+// enforce authentication gives every certificate all permissions, and cannot withdraw them. So a
+// client of such a cluster gets one only with spec.fullAccess and the consent of the cluster's
+// owner, or if it had one before that field existed.
+#pragma once
+
+#include <string>
+
+#include "operator/api/aspen_cluster.h"
+#include "operator/api/client.h"
+#include "operator/plan/facts.h"
+
+namespace aspen::plan {
+
+struct CredentialFacts {
+  bool has_secret = false;
+  bool signed_by_cluster = false;  // the Secret has this client's certificate from the cluster's CA
+  std::string unapplied{};         // why the client's role is not as it should be; empty: it is
+};
+
+struct CredentialPlan {
+  bool issue = false;          // create the Secret, or renew it when it is due
+  api::Client::Status status;  // without the expiry time
+};
+
+// Precondition: the cluster is open to the client's namespace.
+[[nodiscard]] CredentialPlan plan_credential(const api::Cluster& cluster, const api::Client& client,
+                                             const CredentialFacts& facts);
+
+// Whether the members enforce authentication, or are to.
+[[nodiscard]] bool limits_certificates(const api::Cluster& cluster);
+// Whether a cluster that has yet to start would give all permissions to the certificates that a
+// former cluster with the same CA limited or withdrew. A backup brings its users along.
+[[nodiscard]] bool frees_limited_certificates(const Facts& facts);
+
+}  // namespace aspen::plan
