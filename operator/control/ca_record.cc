@@ -18,11 +18,15 @@ StepResult<> guard_limited_certificates(ClusterApi& api, const plan::Facts& fact
   if (secret == nullptr || is_owned_by_another(*secret, facts.cluster.uid)) return {};
   if (field(*secret, {"metadata", "annotations", limited_annotation}) != nullptr) {
     if (!plan::frees_limited_certificates(facts)) return {};
+    // The issuer's copy would bring the same CA back.
+    const std::string first =
+        facts.cluster.spec.issuer ? "Secret " + facts.cluster.name + "-issued-ca and then " : "";
     return tl::unexpected<Obstacle>(Obstacle{
         Obstacle::Kind::foreign,
         "Secret " + name +
             " has the CA of a former cluster with authentication, whose clients would have all "
-            "permissions in this one: delete the Secret, or set spec.auth"});
+            "permissions in this one: delete " +
+            first + "the Secret, or set spec.auth"});
   }
   if (!plan::limits_certificates(facts.cluster)) return {};
   Patch patch;
