@@ -118,22 +118,29 @@ Ruling ask_pods(const View& view) {
   return std::nullopt;
 }
 
+// Whether the volumes must hold data already, so that an empty cluster would hide its loss.
+bool expects_data(const View& view) {
+  const bool had_data = std::ranges::any_of(
+      view.facts().claims, [](const auto& each) { return !each.second.origin.empty(); });
+  return view.spec().restore || (view.spec().etcd && had_data);
+}
+
 Ruling choose_id(const View& view) {
+  ASPEN_ASSERT(view.cluster().status.cluster_id.empty());
   auto on_disks = ids_on_disks(view, Whose::wanted);
   if (on_disks.empty()) on_disks = ids_on_disks(view, Whose::all);
   if (on_disks.size() > 1) return conflict(on_disks);
   if (on_disks.empty()) {
     if (Ruling ask = ask_disks(view)) return ask;
     if (Ruling ask = ask_pods(view)) return ask;
-    const bool had_data = std::ranges::any_of(
-        view.facts().claims, [](const auto& each) { return !each.second.origin.empty(); });
-    if (view.spec().restore || (view.spec().etcd && had_data)) {
+    if (expects_data(view)) {
       return stop("DataLost",
                   "The volumes do not have the data of spec.bootstrap, and the operator creates no "
                   "empty cluster in its place. Delete the AspenCluster and its PVCs, and apply it "
                   "again");
     }
   }
+  ASPEN_ASSERT(on_disks.size() <= 1);
   Decision decision;
   decision.operation = "Bootstrap";
   decision.stage = "ChoosingClusterId";

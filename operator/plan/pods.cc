@@ -61,10 +61,14 @@ void auth_settings(std::string& text, const api::Cluster& cluster) {
   line(text, "oidc-audience", token_audience(cluster));
 }
 
+const std::string& node_version(const api::Spec& spec, const Defaults& defaults) {
+  return spec.version.empty() ? defaults.version : spec.version;
+}
+
 // Empty for the default, so that no pod restarts for it. Before 0.6, quic meant quic-or-tcp.
 const char* peer_transport(const api::Spec& spec, const Defaults& defaults) {
   if (spec.peer_transport == api::PeerTransport::tcp) return "";
-  const bool older = is_before(spec.version.empty() ? defaults.version : spec.version, "0.6.0");
+  const bool older = is_before(node_version(spec, defaults), "0.6.0");
   return spec.peer_transport == api::PeerTransport::quic || older ? "quic" : "quic-or-tcp";
 }
 
@@ -117,22 +121,22 @@ Json probe(const char* path, int period, int threshold) {
 
 // Members before 0.6.0 listen on all addresses unasked, and their pods must not restart for it.
 // These are variables, which a `spec.image` of such a release ignores.
-void open_ports(const api::Spec& spec, Json& variables) {
-  if (is_before(spec.version, "0.6.0")) return;
+void open_ports(const api::Spec& spec, const Defaults& defaults, Json& variables) {
+  if (is_before(node_version(spec, defaults), "0.6.0")) return;
   variables.push_back({{"name", "ASPEN_LISTEN_HOST"}, {"value", "*"}});
   if (spec.tls == api::TlsMode::disabled) {
     variables.push_back({{"name", "ASPEN_INSECURE_PEERS"}, {"value", "true"}});
   }
 }
 
-Json environment(const api::Cluster& cluster) {
+Json environment(const api::Cluster& cluster, const Defaults& defaults) {
   const std::string host = "$(ASPEN_NAME)." + cluster.name + "-peer." + cluster.space + ".svc";
   Json variables = Json::array({
       {{"name", "ASPEN_NAME"}, {"valueFrom", {{"fieldRef", {{"fieldPath", "metadata.name"}}}}}},
       {{"name", "ASPEN_ADVERTISE_PEER"}, {"value", host + ":" + std::to_string(peer_port)}},
       {{"name", "ASPEN_ADVERTISE_CLIENT"}, {"value", host + ":" + std::to_string(client_port)}},
   });
-  open_ports(cluster.spec, variables);
+  open_ports(cluster.spec, defaults, variables);
   return variables;
 }
 
@@ -149,7 +153,7 @@ Json ports(const api::Spec& spec) {
 
 Json container(const api::Cluster& cluster, const Defaults& defaults) {
   const api::Spec& spec = cluster.spec;
-  const std::string version = spec.version.empty() ? defaults.version : spec.version;
+  const std::string& version = node_version(spec, defaults);
   ASPEN_ASSERT(!version.empty());
   ASPEN_ASSERT(!defaults.image_repository.empty());
   Json mounts = Json::array({{{"name", "data"}, {"mountPath", volume_dir(spec)}},
@@ -163,7 +167,7 @@ Json container(const api::Cluster& cluster, const Defaults& defaults) {
           {"image", spec.image.empty() ? defaults.image_repository + ":" + version : spec.image},
           {"imagePullPolicy", "IfNotPresent"},
           {"args", {std::string("--config=") + config_dir + "/aspen.toml"}},
-          {"env", environment(cluster)},
+          {"env", environment(cluster, defaults)},
           {"ports", ports(spec)},
           {"resources", spec.resources},
           {"securityContext",

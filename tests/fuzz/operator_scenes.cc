@@ -201,7 +201,7 @@ std::vector<Scene> make_scenes() {
           .work(3)
           .end_jobs("Failed", "why")
           .scene(kinds::jobs),
-      Stage(1, {{"bootstrap", {{"etcd", etcd}}}})
+      Stage(1, {{"version", "0.6.0"}, {"bootstrap", {{"etcd", etcd}}}})
           .form()
           .end_jobs("Complete", R"({"revision":7})")
           .scene(kinds::jobs),

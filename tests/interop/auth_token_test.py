@@ -106,9 +106,9 @@ def roll():
         replace(2, None)
         works_on(cluster, root, (0, 1))
         claims = parts(root.login("root").token)[0]
-        forged = claims + hmac.digest(leaked, claims, "sha256")
+        forged = base64.b64encode(claims + hmac.digest(leaked, claims, "sha256")).decode()
         for address in cluster.client:
-            assert User(address, "aspen1." + base64.b64encode(forged).decode()).get("k") == BAD_TOKEN
+            assert User(address, "aspen1." + forged).get("k") == BAD_TOKEN
         for i in range(3):
             replace(i, cluster.dir)
 

@@ -146,7 +146,7 @@ class Cluster(MembersTest):
         self.assertEqual(a.wait_exit(), 2)
         self.assertIn("remove the flag", a.log())
         a.start_ready()
-        self.assertEqual(sorted(a.members()), ["a", "b"])
+        wait_until(lambda: set(a.members()) == {"a", "b"}, "both members are listed by name")
         a.kill()
         b.kill()
         a.start_ready("--force-new-cluster")
