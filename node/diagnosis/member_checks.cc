@@ -273,11 +273,11 @@ void check_standby(const Survey& survey, Findings& out) {
   constexpr double lag_seconds_max = 300;
   const Survey::Standby standby = survey.standby().value_or(Survey::Standby());
   if (standby.restoring_prefixes > 0) {
-    out.push_back(
-        {"incomplete_prefix", Severity::warning,
-         "A migration, or the restore or move of a key prefix, has not finished.",
-         fmt::format("Prefixes in the state `restoring`: {}.", standby.restoring_prefixes),
-         "Run `aspenctl prefix list`. If the command has stopped, run it again."});
+    out.push_back({"incomplete_prefix", Severity::warning,
+                   "A migration, or the restore or move of a key prefix, has not finished.",
+                   fmt::format("Prefixes in the state `importing` or `restoring`: {}.",
+                               standby.restoring_prefixes),
+                   "Run `aspenctl prefix list`. If the command has stopped, run it again."});
   }
   if (standby.role == ClusterRole::copying) {
     out.push_back({"base_copy", Severity::warning, "The standby's base copy is incomplete.",

@@ -4,6 +4,20 @@
 #include "node/replica/errors.h"
 
 namespace aspen::replica {
+namespace {
+
+// Whether a fence shows that the cluster has committed this format. The migration or move must be
+// able to end while a member is down that this leader has never heard. A restore brings a fence
+// without its command, so a member that is known to lack the format still counts.
+bool is_shown_by_fence(const auth::PolicyBoard& policy, std::uint8_t format) {
+  constexpr std::uint8_t prefix_fence_format = 7;
+  constexpr std::uint8_t whole_fence_format = 10;
+  const auth::FencesPtr all = policy.fencing().fences;
+  if (all == nullptr || all->fences.empty()) return false;
+  return format <= (all->fences.front().prefix.empty() ? whole_fence_format : prefix_fence_format);
+}
+
+}  // namespace
 
 Result<void> Admission::admit(const kv::CommandTraits& traits, std::uint64_t size_bytes,
                               Source source) noexcept {
@@ -39,7 +53,7 @@ bool Admission::too_large_for_a_member(const kv::CommandTraits& traits) const no
 
 bool Admission::awaits_format(const kv::CommandTraits& traits) const noexcept {
   if (traits.format <= format_in_use() || traits.format == kv::command_format_large) return false;
-  if (traits.changes_alarms) return false;
+  if (traits.changes_alarms || is_shown_by_fence(parts_.policy, traits.format)) return false;
   return parts_.formats.support(parts_.consensus.core->config(), parts_.place.identity.self.id,
                                 traits.format) != PeerFormats::Support::all;
 }
@@ -84,6 +98,7 @@ std::optional<Code> Admission::leader_refusal(const kv::CommandTraits& traits) c
   if (support == PeerFormats::Support::missing) return Code::unsupported;
   // Nor must alarms: a diverged member serves clients until it has one.
   if (support == PeerFormats::Support::all || traits.changes_alarms) return std::nullopt;
+  if (is_shown_by_fence(parts_.policy, traits.format)) return std::nullopt;
   return Code::unavailable;
 }
 

@@ -307,6 +307,23 @@ TEST_F(ProposalsTest, AFollowerReportsTheLeadersRefusalOfAFutureFormatAsNotCapab
   }
 }
 
+TEST_F(AdmissionTest, AFenceLetsItsCommandsPassAMemberThatIsUnheard) {
+  const auto fence = [this](const char* prefix) {
+    const auth::Fence set{prefix, auth::Fence::State::restoring, auth::operator_import_token};
+    policy_.publish(auth::Fencing{.fences = std::make_shared<auth::Fences>(auth::Fences{{set}})});
+  };
+  traits_ = kv::CommandTraits{.format = 7};
+  expect_both(Code::unavailable);
+  fence("shop/");
+  expect_both(Code::ok);
+  traits_ = kv::CommandTraits{.format = 10};
+  expect_both(Code::unavailable);
+  fence("");
+  expect_both(Code::ok);
+  formats_.linked(NodeId(3), 9);
+  EXPECT_EQ(remote(), Code::unsupported);
+}
+
 TEST_F(AdmissionTest, ALargeCommandIsRefusedOnlyForAMemberKnownToBeOlder) {
   traits_ = kv::CommandTraits{.format = kv::command_format_large};
   expect_both(Code::ok);
