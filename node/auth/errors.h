@@ -63,7 +63,8 @@ inline constexpr Error import_read_only{
 inline constexpr Error bootstrap_read_only{
     Code::failed_precondition,
     "etcdserver: the cluster is read-only until the cutover of its migration from etcd: set "
-    "spec.bootstrap.etcd.switch, or give up by removing spec.bootstrap.etcd"};
+    "spec.bootstrap.etcd.switch, or give up by removing spec.bootstrap.etcd; without that field, "
+    "run `aspenctl import abort`"};
 inline constexpr Error prefix_moved{Code::failed_precondition,
                                     "etcdserver: the key prefix has moved to another cluster"};
 // etcd's text, which makes clients list again.

@@ -75,7 +75,9 @@ std::string origin_of(const Facts& facts) {
     // The operator of 0.5.0 recorded the restore, but not the request.
     restored = restored || claim.restore.starts_with(restore_done);
   }
-  const bool done = cluster.spec.etcd ? is_final(cluster.takeover.phase) : restored;
+  // A fenced migration can be resumed, because the members know whether the cutover has happened.
+  const bool migrated = is_final(cluster.takeover.phase) || cluster.takeover.read_only;
+  const bool done = cluster.spec.etcd ? migrated : restored;
   return done ? bootstrap_request(cluster) : std::string();
 }
 

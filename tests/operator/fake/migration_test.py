@@ -152,6 +152,19 @@ def removing_the_field_opens(world, etcd):
     check("yes" in must(migration.ctl("get", "old")), "the copied keys are kept")
 
 
+def deleted_and_applied_again(world, etcd):
+    migration = Migration(world, "again", etcd)
+    migration.reach("Following")
+    wait("the claim records the request", lambda: "aspen.io/bootstrap" in world.objects.get(
+        "persistentvolumeclaims", SPACE, "data-again-0")["metadata"].get("annotations", {}))
+    world.objects.delete("aspenclusters", SPACE, "again")
+    migration.until("the Job ends", lambda: migration.owner is None)
+    world.make("again", 1, bootstrap={"etcd": {"endpoints": [etcd.client[0]]}})
+    migration.reach("Following")
+    refuses(migration, "after it was applied again")
+    cut_over(migration, etcd)
+
+
 def begun_by_the_release(world, etcd):
     kept, upgraded = (Migration(world, name, etcd, version="0.5.0") for name in ("kept", "rolled"))
     for migration in (kept, upgraded):
@@ -180,6 +193,7 @@ def main():
         begun_by_the_release(world, etcd)
         read_only_from_the_first_moment(world, etcd)
         removing_the_field_opens(world, etcd)
+        deleted_and_applied_again(world, etcd)
 
 
 if __name__ == "__main__":

@@ -92,7 +92,9 @@ TEST_F(KeptVolumesTest, AFinishedMigrationIsRecordedAndNotRepeated) {
   facts_.cluster.status.conditions.push_back({"Initialized", api::Truth::yes, "HasData", "", 1, 3});
   facts_.cluster.takeover.phase = api::TakeoverPhase::following;
   EXPECT_EQ(origin_of(facts_), "");
-  facts_.cluster.takeover.phase = api::TakeoverPhase::switched;
+  facts_.cluster.takeover.read_only = true;
+  EXPECT_EQ(origin_of(facts_), bootstrap_request(facts_.cluster));
+  facts_.cluster.takeover = {api::TakeoverPhase::switched, 0, {}};
   facts_.claims[1].origin = origin_of(facts_);
   facts_.cluster.status = {};
   facts_.cluster.takeover = {};
