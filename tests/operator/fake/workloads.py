@@ -450,10 +450,9 @@ class Workloads:
 
     def _collect_garbage(self):
         kinds = ("aspenclusters", "statefulsets", "services", "configmaps", "secrets", "pods",
-                 "persistentvolumeclaims", "poddisruptionbudgets", "aspenclients")
+                 "persistentvolumeclaims", "poddisruptionbudgets", "aspenclients", "jobs")
         lists = {plural: self.objects.list(plural)[0] for plural in kinds}
         alive = {item["metadata"]["uid"] for items in lists.values() for item in items}
-        alive |= {job["metadata"]["uid"] for job in self.objects.list("jobs")[0]}
         for plural, items in lists.items():
             for item in items:
                 owners = item["metadata"].get("ownerReferences", [])
