@@ -48,8 +48,11 @@ Result<std::uint64_t> print_entries(const Inspection& log, Index from, Index to,
 client::Outcome<Report> dump_log(const LogDumpArguments& arguments, std::ostream& out,
                                  std::ostream& err) {
   platform::posix::PosixFileSystem files(platform::posix::Access::read_only);
-  const std::string directory = data_directory::log_directory_of(
-      files, data_directory::node_directory(files, arguments.data_directory));
+  const std::string node = data_directory::node_directory(files, arguments.data_directory);
+  if (const auto foreign = data_directory::explain_foreign_log(files, node)) {
+    err << "aspenctl: warning: " << *foreign << "\n";
+  }
+  const std::string directory = data_directory::log_directory_of(files, node);
   const auto log = storage::wal::inspect(files, directory);
   if (!log) {
     client::Failure failure = backup::file_failure(directory, log.error());

@@ -6,6 +6,7 @@
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
 #include "node/storage/data_directory/etcd_layout.h"
+#include "node/storage/data_directory/log_location.h"
 #include "node/storage/data_directory/recover.h"
 
 namespace aspen::cli {
@@ -63,6 +64,9 @@ client::Outcome<Report> recover(const RecoverArguments& arguments) {
     }
     return tl::unexpected(std::move(failure));
   };
+  if (const auto foreign = data_directory::explain_foreign_log(files, directory)) {
+    return client::refused("--data-dir " + arguments.data_directory + ": " + *foreign);
+  }
   if (arguments.given_up == 0) {
     const auto remains = data_directory::look_at_remains(files, directory);
     if (!remains) return failed(remains.error());

@@ -106,6 +106,10 @@ std::unique_ptr<StartFailure> Adoption::arrange() {
   auto surveyed = survey(ports_.files, paths_, settings_);
   if (!surveyed) return std::make_unique<StartFailure>(surveyed.error());
   found_ = std::move(*surveyed);
+  if (found_.used && !found_.live_copy) {
+    const std::string node = data_directory::node_directory(ports_.files, directory);
+    if (auto full = data_directory::make_room_to_start(ports_.files, ports_.log, node)) return full;
+  }
   // Safety: the fence comes first. Release 0.3.0 would convert again if it missed its root.
   const Result<void> fenced = found_.used ? fence() : Result<void>();
   if (auto failed = failure_of(fenced ? move_roots() : fenced)) return failed;

@@ -68,7 +68,10 @@ std::unique_ptr<StartFailure> Generations::open(const std::string& data_dir) {
               {{"directory", root_ + "/" + name}});
   }
   const Result<void> begun = advance(directory()).and_then([this] { return write_marker(); });
-  return begun ? nullptr : failure(flag, begun.error());
+  if (begun) return nullptr;
+  auto failed = failure(flag, begun.error());
+  if (begun.error().code == Code::no_space) failed->text += ": the disk is full; free some space";
+  return failed;
 }
 
 bool is_live_copy(FileSystem& files, const std::string& root, std::uint64_t generation) {

@@ -125,7 +125,7 @@ class Surveyor {
   Failed compare_with_etcd() {
     const bool fenced = is_fenced(files_, paths_);
     if (fenced && root_.used) return nullptr;
-    // One in a separate --wal-dir does not count: it outlives a member that is wiped on purpose.
+    // One in a separate --wal-dir does not count: check_log() looks for a log there.
     const bool only_wal_fence = !root_.used && !etcd_files::has_etcd_data(files_, paths_) &&
                                 path_exists(dir_ + "/member/wal/" + etcd_files::wal_fence_file);
     if (fenced || only_wal_fence) {
@@ -149,9 +149,25 @@ class Surveyor {
       out_.superseded.push_back(root_.path);
       root_ = {dir_ + data_directory::etcd_root};
     }
-    if (!found) return failure("--data-dir " + dir_, found.error());
+    if (!found) return refuse_etcd_files(found.error());
     out_.etcd = std::move(*found);
     return nullptr;
+  }
+
+  // Safety: member/wal is not used unasked. etcd may have written a later WAL to a volume that is
+  // not mounted.
+  [[nodiscard]] Failed refuse_etcd_files(const Error& error) const {
+    const std::string& wal_dir = paths_.wal_directory;
+    if (error.code != Code::corrupt || wal_dir.empty() || !etcd_files::inspect(files_, {dir_})) {
+      return failure("--data-dir " + dir_, error);
+    }
+    return refuse(
+        "the WAL of its etcd data is in member/wal, not in --wal-dir. If etcd has run on "
+        "this data with --wal-dir, mount that volume. Otherwise, as after `etcdutl "
+        "snapshot restore`, move " +
+            dir_ + "/member/wal/0*.wal into the directory " + wal_dir +
+            ", in place of any such files there",
+        exit_durability);
   }
 
   [[nodiscard]] Succession succession_of(const Result<etcd_files::EtcdDirectory>& found) const {
@@ -216,7 +232,12 @@ class Surveyor {
   // Before the fence, which would move the files of another etcd in a foreign --wal-dir.
   Failed check_log() {
     data_directory::LogRequest request{root_.directory, {}, paths_.wal_directory, true};
+    request.awaits_data = root_.used || out_.etcd.has_value();
     if (!root_.used) request.directory = root_.path + "/1";
+    if (root_.used && (out_.live_copy || settings_.force_new_cluster)) {
+      const auto foreign = data_directory::explain_foreign_log(files_, root_.directory);
+      if (foreign) return refuse(*foreign + ". Then start it without --wal-dir");
+    }
     if (root_.used && !root_.removed) {
       request.identity =
           data_directory::FileIdentityStore(files_, root_.directory).load().value_or(Identity());

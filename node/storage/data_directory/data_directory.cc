@@ -15,13 +15,10 @@
 #include "node/storage/data_directory/log_location.h"
 #include "node/storage/data_directory/small_file.h"
 #include "node/storage/snapshot/part_directory.h"
-#include "node/storage/wal/segment_pool.h"
 
 namespace aspen::data_directory {
 
 namespace {
-
-constexpr std::uint64_t state_open_bytes = 8 * 1024 * 1024;
 
 // What a member keeps besides its identity. LOCK is held, and the socket belongs to the process.
 constexpr std::array<const char*, 3> member_folders{log_folder, state_folder, snapshots_folder};
@@ -118,9 +115,9 @@ std::unique_ptr<StartFailure> DataDirectory::load_identity(const std::string& na
 
 std::unique_ptr<StartFailure> DataDirectory::locate_log(const std::string& wal_dir, bool of_etcd) {
   ASPEN_ASSERT(!identity_.self.incarnation.empty());
-  if (auto failed = place_log(parts_.files, parts_.log, {path_, identity_, wal_dir, of_etcd})) {
-    return failed;
-  }
+  // aspen-etcd has refused an empty directory already; only it knows whether a conversion follows.
+  const LogRequest request{path_, identity_, wal_dir, of_etcd, of_etcd};
+  if (auto failed = place_log(parts_.files, parts_.log, request)) return failed;
   log_directory_ =
       separate_log(parts_.files, path_, identity_.self.incarnation).value_or(under(log_folder));
   return nullptr;
@@ -230,22 +227,7 @@ Result<std::string> DataDirectory::node_key(std::string_view fresh) {
 }
 
 std::unique_ptr<StartFailure> DataDirectory::make_room_for_state() {
-  const auto short_of_room = [this] { return free_bytes() < state_open_bytes; };
-  if (!short_of_room()) return nullptr;
-  parts_.log.warn(
-      "node", "the disk is full: deleting a spare log segment to free space for the state store");
-  const std::string directory = log_directory();
-  for (const std::string& name :
-       parts_.files.list(directory).value_or(std::vector<std::string>())) {
-    if (!short_of_room()) break;
-    if (!storage::wal::SegmentPool::owns(name)) continue;
-    if (const auto removed = parts_.files.remove(directory + "/" + name); !removed) {
-      return failure("log", removed.error());
-    }
-  }
-  if (!short_of_room()) return nullptr;
-  return refuse(exit_durability,
-                ": the disk is full: free at least 8 MiB, then start this node again");
+  return make_room_to_start(parts_.files, parts_.log, path_);
 }
 
 std::unique_ptr<StartFailure> DataDirectory::check_restored(const StateStore& state) const {

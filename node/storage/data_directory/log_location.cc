@@ -17,12 +17,14 @@
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/log_move.h"
 #include "node/storage/data_directory/small_file.h"
+#include "node/storage/wal/segment_pool.h"
 
 namespace aspen::data_directory {
 
 namespace {
 
 constexpr std::string_view separate_log_prefix = "aspen-log-";
+constexpr std::uint64_t state_open_bytes = 8 * 1024 * 1024;
 
 std::string log_folder_name(const Incarnation& of) {
   return std::string(separate_log_prefix) + to_hex(of);
@@ -131,6 +133,14 @@ class LogSurvey {
 
   [[nodiscard]] std::unique_ptr<StartFailure> check_recorded() const {
     std::error_code ignored;
+    // Once the original is gone, this directory counts as moved, and takes the log over.
+    if (const auto foreign = explain_foreign_log(files_, request_.directory)) {
+      const std::string owner = owner_of_log(files_, *recorded_);
+      if (log_directory_of(files_, node_directory(files_, owner)) == *recorded_) {
+        return refuse(exit_identity, *foreign + ". If it replaces the original instead, move " +
+                                         "everything in " + owner + " away");
+      }
+    }
     if (is_same_folder(*recorded_, wanted_)) return nullptr;
     if (std::filesystem::exists(*recorded_, ignored)) {
       return refuse(exit_identity, "the log of this member is in " + *recorded_ +
@@ -168,6 +178,7 @@ class LogSurvey {
   }
 
   [[nodiscard]] std::unique_ptr<StartFailure> check_other_logs() const {
+    std::string former;
     for (const std::string& folder : other_logs()) {
       if (!has_segments(files_, folder)) continue;
       if (const std::string owner = owner_of_log(files_, folder); owner != home_) {
@@ -178,15 +189,16 @@ class LogSurvey {
                                   "gone, delete ")
                           .append(folder));
       }
-      const bool blank =
-          !request_.identity.initialised() && !was_removed(files_, request_.directory);
-      if (!blank || request_.of_etcd) continue;
-      return refuse(exit_identity,
-                    "it holds a log, but the data directory has no member: mount the volume of "
-                    "--data-dir. To start as a new node, delete " +
-                        folder);
+      former.append(former.empty() ? "" : " and ").append(folder);
     }
-    return nullptr;
+    if (former.empty() || request_.identity.initialised() || request_.awaits_data ||
+        was_removed(files_, request_.directory)) {
+      return nullptr;
+    }
+    return refuse(exit_identity,
+                  "it holds a log, but the data directory has no member: mount the volume of "
+                  "--data-dir, or put its data back. To start as a new node, delete " +
+                      former);
   }
 
   [[nodiscard]] std::unique_ptr<StartFailure> check_access() const {
@@ -248,6 +260,18 @@ std::string log_directory_of(FileSystem& files, const std::string& directory) {
       .value_or(directory + "/" + log_folder);
 }
 
+std::optional<std::string> explain_foreign_log(FileSystem& files, const std::string& directory) {
+  const std::string local = directory + "/" + log_folder;
+  const std::string folder = log_directory_of(files, directory);
+  if (folder == local) return std::nullopt;
+  const std::string owner = owner_of_log(files, folder);
+  if (owner.empty() || is_same_folder(owner, data_dir_flag_of(directory))) return std::nullopt;
+  return "the data directory is a copy of " + owner + " or was moved from there, and names that " +
+         "member's log, which may have newer writes. To give it a log of its own, delete " +
+         directory + "/" + log_location_file + " and any link " + local + ", and copy " + folder +
+         " to " + local + "; copy the data and the log during the same stop of the member";
+}
+
 std::unique_ptr<StartFailure> check_log_location(FileSystem& files, const LogRequest& request) {
   const std::string record = request.directory + "/" + log_location_file;
   if (const auto read = read_small_file(files, record);
@@ -268,6 +292,29 @@ std::unique_ptr<StartFailure> place_log(FileSystem& files, LogSink& log,
   auto failed = failure(flag + ": cannot put the log there", done.error());
   if (done.error().code == Code::no_space) failed->text += ": the disk is full; free some space";
   return failed;
+}
+
+std::unique_ptr<StartFailure> make_room_to_start(FileSystem& files, LogSink& log,
+                                                 const std::string& directory) {
+  const auto short_of_room = [&] {
+    return files.free_bytes(directory).value_or(UINT64_MAX) < state_open_bytes;
+  };
+  if (!short_of_room()) return nullptr;
+  log.warn("node",
+           "the disk is full: deleting a spare log segment to free space for the state store");
+  const std::string folder = log_directory_of(files, directory) + "/";
+  for (const std::string& name :
+       files.list(log_directory_of(files, directory)).value_or(std::vector<std::string>())) {
+    if (!short_of_room()) break;
+    if (!storage::wal::SegmentPool::owns(name)) continue;
+    if (const auto removed = files.remove(folder + name); !removed) {
+      return failure("log", removed.error());
+    }
+  }
+  if (!short_of_room()) return nullptr;
+  return std::make_unique<StartFailure>(StartFailure{
+      exit_durability, "--data-dir " + directory +
+                           ": the disk is full: free at least 8 MiB, then start this node again"});
 }
 
 Result<void> link_log(FileSystem& files, const std::string& directory) {

@@ -26,14 +26,19 @@ namespace aspen::data_directory {
                                                       const Incarnation& of);
 // That folder or `log/`, for the member whose identity is in the directory. Only reads.
 [[nodiscard]] std::string log_directory_of(FileSystem& files, const std::string& directory);
+// If that folder is another data directory's: whose it is, and how this one gets a log of its own.
+// A copy names the log of its original, which may have newer writes. Only reads.
+[[nodiscard]] std::optional<std::string> explain_foreign_log(FileSystem& files,
+                                                             const std::string& directory);
 
 struct LogRequest {
   std::string directory;  // the data directory; it need not exist for check_log_location()
   Identity identity;      // of its member; empty for one that is still to be born
   std::string wal_dir;    // empty: the flag is not given
-  // etcd's tools wipe a member without its --wal-dir, and kubeadm cannot copy a running member's
-  // directory that has a link to a folder.
+  // kubeadm cannot copy a running member's directory that has a link to a folder.
   bool of_etcd = false;
+  // An empty identity does not mean an empty directory: a conversion or a recovery brings data.
+  bool awaits_data = false;
 };
 
 // Refuses a --wal-dir that is forgotten, changed, unmounted or another member's. Only reads.
@@ -43,6 +48,10 @@ struct LogRequest {
 // short is begun again.
 [[nodiscard]] std::unique_ptr<StartFailure> place_log(FileSystem& files, LogSink& log,
                                                       const LogRequest& request);
+
+// Deletes spare segments until the directory's volume has room for a start, or refuses.
+[[nodiscard]] std::unique_ptr<StartFailure> make_room_to_start(FileSystem& files, LogSink& log,
+                                                               const std::string& directory);
 
 // Make and remove the link for release 0.5.0. A link that a user has made stays.
 [[nodiscard]] Result<void> link_log(FileSystem& files, const std::string& directory);

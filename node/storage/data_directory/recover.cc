@@ -283,7 +283,8 @@ Result<void> keep_torn_files(FileSystem& files, const std::string& from, const s
     const auto file = files.open(folder + name, OpenMode::existing);
     if (!file) return tl::unexpected(file.error());
     const auto kept = (*file)->size_bytes().and_then([&](std::uint64_t size_bytes) {
-      return storage::wal::keep_torn_bytes(files, to, {**file, 0, size_bytes});
+      const bool doubtful = name.starts_with(storage::wal::doubtful_prefix);
+      return storage::wal::keep_torn_bytes(files, to, {**file, 0, size_bytes, doubtful});
     });
     if (!kept) return tl::unexpected(kept.error());
   }

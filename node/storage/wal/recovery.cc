@@ -449,8 +449,8 @@ Result<void> Scanner::keep_tail() {
   if (*size_bytes == 0) return {};
   const std::string folder = options_.directory + "/";
   for (;;) {
-    auto copy =
-        keep_torn_bytes(files_, options_.directory, {*newest.file, recovery_.tail, *size_bytes});
+    auto copy = keep_torn_bytes(files_, options_.directory,
+                                {*newest.file, recovery_.tail, *size_bytes, !torn_});
     if (copy) {
       recovery_.torn = {newest.path, recovery_.tail, *size_bytes, std::move(*copy), !torn_};
       return {};

@@ -12,12 +12,16 @@
 namespace aspen::storage::wal {
 
 inline constexpr std::string_view torn_prefix = "torn-";
-inline constexpr std::size_t torn_files_max = 8;  // the oldest ones are deleted
+// Of bytes without a record header. Most are old bytes of a recycled segment, and ordinary crashes
+// leave them, so they never take the place of a torn record.
+inline constexpr std::string_view doubtful_prefix = "torn-maybe-";
+inline constexpr std::size_t torn_files_max = 8;  // of each kind; the oldest ones are deleted
 
 struct FileRange {
   const File& file;
   std::uint64_t offset = 0;
   std::uint64_t size_bytes = 0;
+  bool doubtful = false;
 };
 
 // The path of a durable copy; the newest file if that has the same bytes. Possible errors: those of

@@ -100,7 +100,22 @@ class OneMember(DirectoryTest):
         shutil.rmtree(f"{self.member}/aspen")
         self.refuses(f"move {self.member} away", wal)
         shutil.rmtree(self.member)
+        [log] = glob.glob(f"{self.folder}/wal/aspen-log-*")
+        self.refuses(f"delete {log}", wal)
+        shutil.rmtree(log)
         self.serves(None, wal)
+
+    def test_a_restore_beside_a_wal_dir(self):
+        wal = f"{self.folder}/wal"
+        self.serves(None, f"--wal-dir={wal}", then="saved", save=True)
+        self.serves("saved", f"--wal-dir={wal}", then="later")
+        self.swap_in(self.restored())
+        files = f"{self.member}/wal/0*.wal"
+        self.refuses(f"move {files} into the directory {wal},", f"--wal-dir={wal}")
+        for path in glob.glob(files):
+            shutil.move(path, wal)
+        self.serves("saved", f"--wal-dir={wal}", then="restored")
+        self.serves("restored", f"--wal-dir={wal}")
 
     def test_a_restore_that_is_copied_over_the_data_is_refused(self):
         self.serves(None, then="saved", save=True)
@@ -176,7 +191,10 @@ class Check(DirectoryTest):
         self.assertCountEqual(os.listdir(self.member), ["snap", "wal"])
         self.one.stop()
         self.check(0, "would convert")
+        self.check(4, "is in member/wal", f"--wal-dir={self.folder}/missing")
+        os.rename(f"{self.member}/wal", f"{self.folder}/wal")
         self.check(4, "has no WAL", f"--wal-dir={self.folder}/missing")
+        os.rename(f"{self.folder}/wal", f"{self.member}/wal")
         self.serves("v")
         self.check(0, "has Aspen's data")
         shutil.rmtree(f"{self.member}/aspen")

@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import shutil
+import subprocess
 import tempfile
 import unittest
 
@@ -172,17 +173,46 @@ class WalDir(LogFilesTest):
         self.assertEqual(run_once("--check", *self.one.flags(), self.flag).returncode, 4)
         self.serves("v", f"--wal-dir={other}")
 
-    def test_a_member_that_was_wiped_without_its_log_can_be_put_back(self):
-        member = pathlib.Path(self.one.data_dir, "member")
+    def delete_former_log(self, *flags):
+        """As the refusal of an empty data directory says."""
+        self.refuses(3, "the data directory has no member", self.flag, *flags)
+        shutil.rmtree(re.search(r'To start as a new node, delete ([^"\s]+)', self.one.log())[1])
+
+    def test_an_empty_data_directory_never_serves_beside_its_log(self):
         self.serves(None, self.flag, then="first")
         self.one.kill()
-        aside = member.rename(f"{self.folder}/aside")
-        self.serves(None, self.flag, then="second")
-        self.assertIn("the log of a former member", self.one.log())
-        self.one.stop()
-        shutil.rmtree(member)
-        aside.rename(member)
+        unmounted = pathlib.Path(self.one.data_dir).rename(f"{self.folder}/unmounted")
+        for flags in ([], [EXISTING], ["--force-new-cluster"]):
+            self.refuses(3, "mount the volume of --data-dir", self.flag, *flags)
+        self.assertEqual(run_once("--check", *self.one.flags(), self.flag).returncode, 3)
+        self.assertFalse(os.path.exists(self.one.data_dir))
+        unmounted.rename(self.one.data_dir)
         self.serves("first", self.flag)
+        self.one.stop()
+        shutil.rmtree(f"{self.one.data_dir}/member")
+        self.delete_former_log()
+        self.serves(None, self.flag)
+
+    def test_a_wiped_member_rejoins(self):
+        members = [self.one, self.two, self.three]
+        for member, flags in zip(members, ([self.flag], [], [])):
+            member.start(*FAST, initial_cluster(members), *flags)
+        self.one.put("k", "v")
+        old = int(self.one.call("maintenance/status")["header"]["member_id"])
+        self.one.stop()
+        shutil.rmtree(f"{self.one.data_dir}/member")
+        wait_until(lambda: self.two.call("cluster/member/remove", ID=old), "member remove")
+        wait_until(lambda: self.two.call("cluster/member/add", peerURLs=[self.one.peer_url]),
+                   "member add")
+        self.delete_former_log(initial_cluster(members), EXISTING)
+        self.serves("v", initial_cluster(members), EXISTING, self.flag)
+
+    def test_an_interrupted_recovery_is_no_empty_directory(self):
+        self.serves(None, self.flag, then="v")
+        self.one.stop()
+        identity, = pathlib.Path(self.one.data_dir).rglob("identity")
+        identity.rename(identity.with_name("recovering"))
+        self.serves("v", self.flag, "--force-new-cluster")
 
     def test_kubeadm_can_copy_a_running_member_and_put_the_copy_back(self):
         member, copy = pathlib.Path(self.one.data_dir, "member"), pathlib.Path(self.folder, "copy")
@@ -197,15 +227,39 @@ class WalDir(LogFilesTest):
         copy_tree(copy, member)
         self.serves("v", self.flag)
 
-    def test_the_recovery_of_a_copy_leaves_the_log_of_its_original(self):
-        self.serves(None, self.flag, then="v")
+    def test_a_copy_never_uses_the_log_of_its_original(self):
+        self.serves(None, self.flag, then="copied")
         cluster = int(self.one.call("maintenance/status")["header"]["cluster_id"])
         self.one.stop()
         copy = shutil.copytree(self.one.data_dir, f"{self.folder}/copy", symlinks=True)
-        run(ASPENCTL, "recover", "--data-dir", copy, "--give-up", f"{cluster:016x}")
-        self.serves("v", f"--data-dir={copy}")
+        log = shutil.copytree(segment_in(self.wal).parent, f"{self.folder}/log")
+        self.serves("copied", self.flag, then="later")
         self.one.stop()
-        self.serves("v", self.flag)
+        recover = [ASPENCTL, "recover", "--data-dir", copy, "--give-up", f"{cluster:016x}"]
+        finding = f"is a copy of {self.one.data_dir}"
+        for command in (recover[:4], recover):
+            self.assertIn(finding, subprocess.getoutput(" ".join(command)))
+        self.assertIn(finding, subprocess.getoutput(f"{ASPENCTL} log dump --data-dir {copy}"))
+        self.refuses(3, finding, self.flag, f"--data-dir={copy}")
+        aside = shutil.move(self.one.data_dir, f"{self.folder}/aside")
+        self.refuses(3, finding, self.flag, f"--data-dir={copy}", "--force-new-cluster")
+        shutil.move(aside, self.one.data_dir)
+        record, link = re.search(r"delete (\S+) and any link (\S+),", self.one.log()).groups()
+        os.remove(record)
+        os.remove(link)
+        os.rename(log, link)
+        run(*recover)
+        self.serves("copied", f"--data-dir={copy}")
+        self.one.stop()
+        self.serves("later", self.flag)
+
+    def test_a_moved_data_directory_keeps_its_log(self):
+        self.serves(None, self.flag, then="v")
+        self.one.stop()
+        moved = shutil.move(self.one.data_dir, f"{self.folder}/moved")
+        self.serves("v", self.flag, f"--data-dir={moved}")
+        self.one.stop()
+        run(ASPENCTL, "recover", "--data-dir", moved)
 
     def test_a_removed_member_starts_as_a_new_one(self):
         members = [self.one, self.two]
@@ -257,6 +311,41 @@ class WalDir(LogFilesTest):
         flag = self.moves_and_goes_back(str(former))
         self.refuses(4, "the log is missing", flag, program=str(former))
         self.serves("rolled back", flag)
+        self.one.stop()
+        # Its recovery follows no link, so the log moves back as the manual says.
+        self.refuses(4, "log/ is missing", "--force-new-cluster", program=str(former))
+        record, = pathlib.Path(self.one.data_dir).rglob("log-location")
+        record.with_name("log").unlink()
+        shutil.move(record.read_text(), record.with_name("log"))
+        record.unlink()
+        self.serves("rolled back", "--force-new-cluster", program=str(former))
+
+
+class FullDisk(LogFilesTest):
+    def fill(self):
+        with open(f"{self.one.data_dir}/filler", "ab", buffering=0) as file:
+            with self.assertRaisesRegex(OSError, "No space"):
+                while True:
+                    file.write(bytes(1 << 20))
+
+    def test_a_spare_segment_gives_way_or_the_refusal_says_what_to_free(self):
+        data = pathlib.Path(self.one.data_dir)
+        data.mkdir()
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=200m", "none", data]).returncode:
+            self.skipTest("needs the right to mount")
+        self.addCleanup(subprocess.run, ["umount", "-l", data], check=True)
+        self.serves(None, then="v")
+        wait_until(lambda: list(data.rglob("spare-*")), "a spare segment")
+        self.one.stop()
+        self.fill()
+        self.serves("v")
+        self.one.kill()
+        for spare in list(data.rglob("spare-*")):
+            spare.unlink()
+        self.fill()
+        self.refuses(4, "free at least 8 MiB")
+        (data / "filler").unlink()
+        self.serves("v")
 
 
 if __name__ == "__main__":

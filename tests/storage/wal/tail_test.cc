@@ -115,6 +115,23 @@ TEST(SegmentLogTail, OnlyTheNewestCopiesStay) {
   EXPECT_NE(scene.files.content("log/" + scene.copies().front()).find("torn3"), std::string::npos);
 }
 
+TEST(SegmentLogTail, DoubtfulBytesNeverEvictATornRecord) {
+  TailScene scene(3);
+  for (std::size_t i = 0; i < 2 * torn_files_max + 3; ++i) {
+    scene.write("torn" + std::to_string(i), 0);
+    if (i < torn_files_max) {
+      scene.files.flip(only_segment, scene.end - 100, 1);
+    } else {
+      scene.zero(scene.begin, record_header_bytes);
+    }
+  }
+  scene.log.reset();
+  const TornTail last = open_sound(scene.files)->torn_tail().value();
+  ASSERT_EQ(scene.copies().size(), 2 * torn_files_max);
+  EXPECT_EQ(last.copy, "log/" + scene.copies().back());
+  EXPECT_NE(scene.files.content("log/" + scene.copies().front()).find("torn0"), std::string::npos);
+}
+
 TEST(SegmentLogTail, OnAFullDiskASpareGivesWayOrNothingIsDropped) {
   TailScene scene(1);
   scene.crash(contract::Crash::process);
