@@ -81,18 +81,18 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
   ASPEN_ASSERT(cluster.takeover.phase == TakeoverPhase::none);
   if (!cluster.spec.etcd) return plan;
   const bool own = job && !job->orphaned;
+  const bool succeeded = own && job->state == TakeoverJob::State::succeeded;
+  const bool never_stopped = own && !succeeded && !job->suspended && !job->over;
   if (!has_begun(cluster) && !claims.exist) {
     plan.record.phase = TakeoverPhase::pending;
   } else if (job && job->orphaned && !job->over) {
     plan.step = TakeoverStep::end_job;
   } else if (cluster.status.cluster_id.empty() || target == MigrationTarget::unknown) {
     return plan;  // the claims may be of a former cluster, and be deleted yet
-  } else if (target == MigrationTarget::closed || awaits_fence(cluster, target)) {
+  } else if (target == MigrationTarget::closed || awaits_fence(cluster, target) || never_stopped) {
     plan.record.phase = TakeoverPhase::copying;
-  } else if (own && job->state == TakeoverJob::State::succeeded) {
+  } else if (succeeded) {
     plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
-  } else if (own && !job->suspended && !job->over) {
-    plan.record.phase = TakeoverPhase::copying;  // its import never stopped
   } else if (!job || !job->runs) {
     plan.record = {TakeoverPhase::stopped, 0,
                    "spec.bootstrap.etcd is ignored: the cluster already has data"};
