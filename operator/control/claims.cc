@@ -44,6 +44,7 @@ bool has_metadata(const Json& claim, const api::Storage& storage) {
 struct ClaimNotes {
   std::string host;
   std::string origin;
+  std::string layout;
 };
 
 // Server-side apply removes the labels and annotations that the last apply had and this one lacks.
@@ -54,6 +55,7 @@ StepResult<> mark_claim(ClusterApi& api, const api::Cluster& cluster, const Json
   const std::string& compaction = cluster.default_compaction;
   const bool noted = (notes.host.empty() || seen.host == notes.host) &&
                      seen.origin == notes.origin &&
+                     (notes.layout.empty() || seen.layout == notes.layout) &&
                      (compaction.empty() || seen.default_compaction == compaction);
   const bool labelled = cluster.spec.paused || has_metadata(claim, storage);
   if (noted && labelled) return {};
@@ -68,6 +70,7 @@ StepResult<> mark_claim(ClusterApi& api, const api::Cluster& cluster, const Json
   }
   if (!notes.host.empty()) metadata["annotations"][plan::host_annotation] = notes.host;
   if (!notes.origin.empty()) metadata["annotations"][plan::origin_annotation] = notes.origin;
+  if (!notes.layout.empty()) metadata["annotations"][plan::layout_annotation] = notes.layout;
   if (!compaction.empty()) metadata["annotations"][plan::compaction_annotation] = compaction;
   const ApiResult<Json> written = api.apply(
       resources::claims,
@@ -292,7 +295,9 @@ StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts) {
     // One that still goes with a cluster of this name that is gone was not to be kept.
     if (object == nullptr || claim.terminating || claim.of_former) continue;
     if (text_field(*object, {"metadata", "uid"}) != claim.uid) return Obstacle::outdated();
-    const ClaimNotes notes{claim.host, claim.origin.empty() ? origin : claim.origin};
+    ClaimNotes notes{claim.host, claim.origin.empty() ? origin : claim.origin, claim.layout};
+    if (notes.layout.empty() && claim.bound && facts.cluster.status.is("Initialized"))
+      notes.layout = plan::layout_of(facts.cluster.spec);
     if (!goes_on(all, mark_claim(api, facts.cluster, *object, notes))) break;
   }
   return all;

@@ -30,8 +30,8 @@ namespace aspen::control {
 // enlarged by hand. What is in a volume has to fit into that of a member that replaces it.
 [[nodiscard]] std::string new_volume_size(const ClusterApi& api, const plan::Facts& facts);
 
-// On each claim: the origin of its data, the Node that its pod ran on, and the labels and
-// annotations of spec.storage.
+// On each claim: the origin and layout of its data, the Node that its pod ran on, and the labels
+// and annotations of spec.storage.
 [[nodiscard]] StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts);
 
 // Sets the request of each claim to storage.size: raises it, or lowers one that the operator raised

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "operator/control/claims.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/volume_change.h"
@@ -46,6 +47,8 @@ void ClusterObserver::observe_claims(const Json& resource) {
     if (!ordinal) continue;
     const auto pod = facts_.pods.find(*ordinal);
     if (pod != facts_.pods.end() && !pod->second.host.empty()) claim.host = pod->second.host;
+    claim.has_log_claim =
+        api_.seen(resources::claims, log_claim_name(facts_.cluster, *ordinal)) != nullptr;
     facts_.claims[*ordinal] = claim;
   }
 }

@@ -178,6 +178,7 @@ plan::Claim observe_claim(const Json& claim) {
   out.storage_class = text_field(claim, {"spec", "storageClassName"});
   out.restore = text_field(claim, {"metadata", "annotations", plan::restore_annotation});
   out.origin = text_field(claim, {"metadata", "annotations", plan::origin_annotation});
+  out.layout = text_field(claim, {"metadata", "annotations", plan::layout_annotation});
   out.recovery = text_field(claim, {"metadata", "annotations", plan::recovery_annotation});
   out.default_compaction =
       text_field(claim, {"metadata", "annotations", plan::compaction_annotation});

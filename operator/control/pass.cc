@@ -13,6 +13,7 @@
 #include "operator/control/step_taker.h"
 #include "operator/plan/address_ranges.h"
 #include "operator/plan/compaction.h"
+#include "operator/plan/ownership.h"
 #include "operator/plan/volume_change.h"
 
 namespace aspen::control {
@@ -113,18 +114,22 @@ bool Pass::displaced() {
 // to go or stay as its owner wished last.
 StepResult<> Pass::write_objects() {
   StepResult<> end;
+  const bool misfit = !plan::layout_conflict(facts_).empty();
+  // Safety: the advice is to delete this resource, which must not take the former one's data along.
+  if (misfit && !facts_.cluster.status.is("Initialized"))
+    facts_.cluster.spec.storage.when_deleted = api::Retention::retain;
   bool done = settle(keep_data(api_, facts_.cluster), end);
   done = settle(mark_claims(api_, facts_), end) && done;
   if (!facts_.cluster.spec.paused) {
     done = settle(certificates_.issue(), end) && done;
     done = settle(guard_limited_certificates(api_, facts_), end) && done;
-    if (settle(grow_claims(api_, events_, facts_), end)) {
+    if (!misfit && settle(grow_claims(api_, events_, facts_), end)) {
       follow_expansions(api_, facts_);
       probe_replacement(api_, facts_, context_.record.probe);
     }
   }
   facts_.cluster.spec.replicas = plan::replicas_needed(facts_);
-  const bool held = facts_.cluster.spec.paused || !facts_.foreign.empty();
+  const bool held = facts_.cluster.spec.paused || misfit || !facts_.foreign.empty();
   done = settle(held ? workload_.reset_eviction_policy() : workload_.write(), end) && done;
   if (done) context_.record.children.forget();
   return end;

@@ -3,6 +3,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/ids.h"
+#include "operator/plan/ownership.h"
 #include "operator/plan/rules.h"
 
 namespace aspen::plan {
@@ -139,6 +140,11 @@ Ruling choose_id(const View& view) {
                   "empty cluster in its place. Delete the AspenCluster and its PVCs, and apply it "
                   "again");
     }
+    if (const std::string used = used_claims(view.facts()); !used.empty()) {
+      return stop("DataLost",
+                  "PersistentVolumeClaims of a former cluster no longer have its data: " + used +
+                      ". To start an empty cluster, delete them");
+    }
   }
   ASPEN_ASSERT(on_disks.size() <= 1);
   Decision decision;
@@ -232,6 +238,8 @@ Ruling forbid(const View& view) {
     decision.again_seconds = 60;
     return decision;
   }
+  if (std::string why = layout_conflict(facts); !why.empty())
+    return stop("VolumesExist", std::move(why));
   if (!facts.foreign.empty()) return stop("OwnershipConflict", facts.foreign);
   if (!facts.trouble.empty()) return stop("ReconcileFailed", facts.trouble);
   auto ids = ids_on_disks(view, Whose::wanted);

@@ -68,6 +68,8 @@ struct Claim {
   bool local = false;
   NodeSelector nodes;
   std::string default_compaction{};  // its annotation: see compaction.h
+  std::string layout{};              // of the cluster whose data it has held; empty: no record
+  bool has_log_claim = false;
 };
 
 enum class HostState : std::uint8_t {

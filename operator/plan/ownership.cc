@@ -12,6 +12,28 @@ namespace aspen::plan {
 
 using api::Json;
 
+namespace {
+
+constexpr const char* shared_layout = "single-volume";
+constexpr const char* split_layout = "separate-log";
+
+// Empty: not known. The operator of 0.5.0 kept no record, so a new resource goes by the log claim.
+std::string layout_found(const Facts& facts, const Claim& claim) {
+  const bool begun = !facts.cluster.status.cluster_id.empty() || facts.workload;
+  if (!claim.layout.empty() || begun || !claim.bound) return claim.layout;
+  if (claim.has_log_claim) return split_layout;
+  // A restore fills the data claim before there is a log claim.
+  return claim.host.empty() || !claim.restore.empty() ? "" : shared_layout;
+}
+
+void list_claims(const Facts& facts, int ordinal, std::string& names) {
+  const Claim& claim = facts.claims.at(ordinal);
+  names += (names.empty() ? "" : ", ") + claim.name;
+  if (claim.has_log_claim) names += ", log-" + pod_name(facts.cluster, ordinal);
+}
+
+}  // namespace
+
 // Admission policies do not see the deletions that follow from deleting the CRD.
 bool deletes_data(const api::Spec& spec) {
   return spec.storage.when_deleted == api::Retention::remove && !spec.deletion_protection;
@@ -79,6 +101,36 @@ std::string origin_of(const Facts& facts) {
   const bool migrated = is_final(cluster.takeover.phase) || cluster.takeover.read_only;
   const bool done = cluster.spec.etcd ? migrated : restored;
   return done ? bootstrap_request(cluster) : std::string();
+}
+
+std::string layout_of(const api::Spec& spec) {
+  return spec.storage.log ? split_layout : shared_layout;
+}
+
+std::string layout_conflict(const Facts& facts) {
+  const api::Spec& spec = facts.cluster.spec;
+  std::string names;
+  for (const auto& [ordinal, claim] : facts.claims) {
+    const std::string found = layout_found(facts, claim);
+    if (!claim.terminating && !found.empty() && found != layout_of(spec))
+      list_claims(facts, ordinal, names);
+  }
+  if (names.empty()) return {};
+  const std::string former = spec.storage.log ? "without storage.log" : "with storage.log";
+  const std::string message =
+      "PersistentVolumeClaims of a former cluster " + former + " still exist: " + names + ". ";
+  if (facts.cluster.status.is("Initialized")) return message + "Delete them";
+  return message + "To keep their data, delete this AspenCluster and apply it " + former +
+         ". To discard their data, delete them";
+}
+
+std::string used_claims(const Facts& facts) {
+  std::string names;
+  for (const auto& [ordinal, claim] : facts.claims) {
+    const bool used = !claim.layout.empty() || !claim.origin.empty();
+    if (used && !claim.terminating) list_claims(facts, ordinal, names);
+  }
+  return names;
 }
 
 }  // namespace aspen::plan

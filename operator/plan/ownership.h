@@ -13,6 +13,8 @@ namespace aspen::plan {
 inline constexpr const char* protected_label = "aspen.io/protected";
 // On data claims: the bootstrap_request() that their data began with.
 inline constexpr const char* origin_annotation = "aspen.io/bootstrap";
+// On data claims that have held a cluster's data: its layout_of().
+inline constexpr const char* layout_annotation = "aspen.io/layout";
 
 // Whether deleting the resource deletes its claims and its CA.
 [[nodiscard]] bool deletes_data(const api::Spec& spec);
@@ -29,5 +31,12 @@ inline constexpr const char* origin_annotation = "aspen.io/bootstrap";
 [[nodiscard]] bool is_bootstrapped(const Facts& facts);
 // The origin_annotation for claims that have none, such as a new member's; empty: none.
 [[nodiscard]] std::string origin_of(const Facts& facts);
+
+// Where the data directory is on a volume, which depends on storage.log.
+[[nodiscard]] std::string layout_of(const api::Spec& spec);
+// Why no pod may mount the claims, and what to do; empty: their layout is that of the spec.
+[[nodiscard]] std::string layout_conflict(const Facts& facts);
+// The names of the claims that have held a cluster's data and are not being deleted; empty: none.
+[[nodiscard]] std::string used_claims(const Facts& facts);
 
 }  // namespace aspen::plan

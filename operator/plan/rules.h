@@ -62,7 +62,8 @@ void explain_no_leader(const View& view, Decision& decision);
 // there is no leader.
 [[nodiscard]] std::string recovery_refusal(const View& view);
 
-// Nothing may be done: paused, foreign objects, unreadable children, two cluster ids.
+// Nothing may be done: paused, another layout, foreign objects, unreadable children, two cluster
+// ids.
 [[nodiscard]] Ruling forbid(const View& view);
 // All pods end, the leader's last.
 [[nodiscard]] Ruling hibernate(const View& view);

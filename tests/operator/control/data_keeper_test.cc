@@ -120,5 +120,23 @@ TEST_F(DataKeeperTest, TheOriginOfARestoreByTheReleasedOperatorIsRecorded) {
     EXPECT_EQ(observe_claim(world_.kube.get(resources::claims, {"blue", name})).origin, request);
 }
 
+TEST_F(DataKeeperTest, AResourceWithAnotherLayoutNeitherMountsNorOwnsTheData) {
+  const auto layout = [this] {
+    return observe_claim(world_.kube.get(resources::claims, {"blue", "data-c-0"})).layout;
+  };
+  EXPECT_EQ(layout(), "single-volume");
+  world_.orphan_and_apply_again();
+  world_.kube.erase(resources::stateful_sets, world_.key);
+  Json spec = deletes_;
+  spec["storage"]["log"] = {{"size", "1Gi"}};
+  world_.ask_for(1, spec);
+  passes();
+  EXPECT_EQ(world_.condition("Degraded").reason, "VolumesExist");
+  EXPECT_TRUE(has(world_.condition("Degraded").message, "apply it without storage.log"));
+  EXPECT_TRUE(world_.kube.get(resources::stateful_sets, world_.key).is_null());
+  EXPECT_EQ(layout(), "single-volume");
+  for (const Json& each : data()) EXPECT_FALSE(is_owned_by(each, world_.cluster().uid));
+}
+
 }  // namespace
 }  // namespace aspen::control

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A cluster is deleted and applied again: at once, with other numbers of members, and while no
-operator runs. It keeps its ID, its keys and its CA until storage.whenDeleted says otherwise."""
+operator runs. It keeps its ID, its keys and its CA until storage.whenDeleted says otherwise.
+A manifest that differs in storage.log is refused."""
 import os
 import subprocess
 
@@ -37,6 +38,12 @@ def live(world):
         wait("the key is read with the first certificate",
              lambda: "hello" in aspenctl(loaded, "get", "greeting").stdout)
 
+    delete(world)
+    wait("the pods are gone", lambda: not world.uids())
+    world.make(NAME, 3, storage={"size": "1Gi", "log": {"size": "1Gi"}, "whenDeleted": "Delete"})
+    wait("another layout is refused",
+         lambda: world.condition(NAME, "Degraded")["reason"] == "VolumesExist")
+    check(not world.uids("statefulsets"), "volumes of another layout are mounted")
     delete(world)
     apply_again(1)
     wait("the claims of the removed members are deleted",

@@ -118,5 +118,49 @@ TEST_F(KeptVolumesTest, TheFirstElectionIsNoFaultUnlessItLasts) {
   EXPECT_EQ(plan(facts_).status.condition("Available")->reason, "NoLeader");
 }
 
+TEST_F(KeptVolumesTest, AnotherLayoutStartsNoPod) {
+  spec_.restore.reset();
+  facts_.claims[1].layout = layout_of(spec_);
+  EXPECT_EQ(facts_.claims[1].layout, "single-volume") << "claims store this text";
+  EXPECT_EQ(outcome(), "SetReplicas");
+  spec_.storage.log = api::LogVolume{"1Gi", ""};
+  EXPECT_EQ(outcome(), "VolumesExist");
+  EXPECT_EQ(name_of(plan(facts_).step), "Nothing");
+  facts_.claims[1].layout = layout_of(spec_);
+  EXPECT_EQ(facts_.claims[1].layout, "separate-log");
+  EXPECT_EQ(outcome(), "SetReplicas");
+  spec_.storage.log.reset();
+  EXPECT_EQ(outcome(), "VolumesExist");
+  facts_.claims[1].terminating = true;
+  EXPECT_EQ(outcome(), "ChooseClusterId");
+}
+
+TEST_F(KeptVolumesTest, WithoutARecordTheLogClaimShowsTheLayout) {
+  spec_.restore.reset();
+  Claim& claim = facts_.claims[1];
+  claim.has_log_claim = true;
+  EXPECT_EQ(outcome(), "VolumesExist");
+  spec_.storage.log = api::LogVolume{"1Gi", ""};
+  EXPECT_EQ(outcome(), "SetReplicas");
+  claim.has_log_claim = false;
+  EXPECT_EQ(outcome(), "VolumesExist");
+  claim.host.clear();
+  EXPECT_EQ(outcome(), "SetReplicas") << "no pod has used it";
+}
+
+TEST_F(KeptVolumesTest, OneThatHeldAClusterIsNotInitializedUntilItIsReplaced) {
+  spec_.restore.reset();
+  facts_.claims.clear();
+  sample_.set_workload(1);
+  sample_.add_empty(0);
+  facts_.claims[0].layout = layout_of(spec_);
+  EXPECT_EQ(outcome(), "DataLost");
+  facts_.claims[0].terminating = true;
+  facts_.cluster.status = plan(facts_).status;
+  EXPECT_EQ(outcome(), "DeletePod");
+  sample_.add_empty(0);
+  EXPECT_EQ(outcome(), "InitCluster");
+}
+
 }  // namespace
 }  // namespace aspen::plan

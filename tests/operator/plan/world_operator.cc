@@ -179,6 +179,8 @@ Facts World::gather(Weather weather) {
   facts.workload = cached(workload, weather).workload;
   facts.pods = cached(pods, weather).pods;
   facts.claims = cached(claims, weather).claims;
+  for (auto& [ordinal, claim] : facts.claims)
+    claim.has_log_claim = resource.spec.storage.log.has_value();
   facts.now = now_;
   facts.fresh_cluster_id = (dice_.next() | 1U);
   facts.operator_version = "0.1.0";
