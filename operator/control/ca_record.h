@@ -10,7 +10,7 @@
 
 namespace aspen::control {
 
-// Writes the record. The obstacle is `foreign` if the cluster must not start with this CA.
-[[nodiscard]] StepResult<> guard_limited_certificates(ClusterApi& api, const plan::Facts& facts);
+// Reads the record into `facts.ca_limited`, and writes it when it is due.
+[[nodiscard]] StepResult<> record_limited_certificates(ClusterApi& api, plan::Facts& facts);
 
 }  // namespace aspen::control

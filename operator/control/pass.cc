@@ -122,7 +122,7 @@ StepResult<> Pass::write_objects() {
   done = settle(mark_claims(api_, facts_), end) && done;
   if (!facts_.cluster.spec.paused) {
     done = settle(certificates_.issue(), end) && done;
-    done = settle(guard_limited_certificates(api_, facts_), end) && done;
+    done = settle(record_limited_certificates(api_, facts_), end) && done;
     if (!misfit && settle(grow_claims(api_, events_, facts_), end)) {
       follow_expansions(api_, facts_);
       probe_replacement(api_, facts_, context_.record.probe);

@@ -114,8 +114,4 @@ bool limits_certificates(const api::Cluster& cluster) {
                            : last_enforced(cluster.status).value_or(false);
 }
 
-bool frees_limited_certificates(const Facts& facts) {
-  return is_new_cluster(facts) && !facts.cluster.spec.auth && !facts.cluster.spec.restore;
-}
-
 }  // namespace aspen::plan

@@ -8,7 +8,6 @@
 
 #include "operator/api/aspen_cluster.h"
 #include "operator/api/client.h"
-#include "operator/plan/facts.h"
 
 namespace aspen::plan {
 
@@ -29,8 +28,5 @@ struct CredentialPlan {
 
 // Whether the members enforce authentication, or are to.
 [[nodiscard]] bool limits_certificates(const api::Cluster& cluster);
-// Whether a cluster that has yet to start would give all permissions to the certificates that a
-// former cluster with the same CA limited or withdrew. A backup brings its users along.
-[[nodiscard]] bool frees_limited_certificates(const Facts& facts);
 
 }  // namespace aspen::plan

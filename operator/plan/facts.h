@@ -161,9 +161,10 @@ struct Facts {
   Certificate certificate;
   std::optional<Issuance> issuance;    // nothing: no issuer is asked for, or all is as it should be
   std::optional<Authority> authority;  // nothing: plaintext, or it was written just now
-  std::int64_t client_grace = 0;       // seconds that clients have to take what is new of a CA
-  std::string volumes;                 // why they lack the size or class that is asked for
-  std::string resizing;                // the expansion in progress, for people; empty: none
+  bool ca_limited = false;        // certificates of the CA rely on authentication to limit them
+  std::int64_t client_grace = 0;  // seconds that clients have to take what is new of a CA
+  std::string volumes;            // why they lack the size or class that is asked for
+  std::string resizing;           // the expansion in progress, for people; empty: none
   // An object of one of our names that is not ours: what and whose. Nothing is done then.
   std::string foreign;
   // Children could not be written or read: what the API server said. Nothing is decided then.

@@ -277,7 +277,7 @@ TEST_F(ClientReconcilerTest, AccessEndsAlsoIfTheClusterComesBackWithoutSpecAuth)
   EXPECT_FALSE(may("green/gone", reading, "/green/a") || may("green/new", reading, "/green/a"));
 }
 
-TEST_F(ClientReconcilerTest, ACAThatOutlivesItsVolumesStartsNoClusterWithoutAuth) {
+TEST_F(ClientReconcilerTest, ACAThatOutlivesItsVolumesStartsNoEmptyCluster) {
   allow();
   static_cast<void>(world_.pass());
   world_.orphan_and_apply_again();
@@ -289,9 +289,10 @@ TEST_F(ClientReconcilerTest, ACAThatOutlivesItsVolumesStartsNoClusterWithoutAuth
     for (int i = 0; i < 6; ++i) static_cast<void>(world_.pass());
     return !world_.kube.get(resources::stateful_sets, world_.key).is_null();
   };
+  EXPECT_FALSE(starts()) << "with spec.auth";
   world_.ask_for(1);
   EXPECT_FALSE(starts());
-  EXPECT_TRUE(has(world_.condition("Degraded").message, "delete the Secret, or set spec.auth"));
+  EXPECT_TRUE(has(world_.condition("Degraded").message, "delete the Secret"));
   world_.kube.erase(resources::secrets, {"blue", "c-ca"});
   EXPECT_TRUE(starts());
 }

@@ -15,6 +15,7 @@
 #include "operator/plan/access.h"
 #include "operator/plan/credentials.h"
 #include "operator/plan/enforcement.h"
+#include "operator/plan/plan.h"
 #include "tests/support/first_seed.h"
 
 namespace aspen::plan {
@@ -25,7 +26,8 @@ enum class AccessBug : std::uint8_t {
   none,
   issues_without_auth,
   withdraws_only_with_auth,
-  reuses_any_ca
+  reuses_any_ca,
+  reuses_ca_with_auth
 };
 
 class AccessWorld {
@@ -36,10 +38,11 @@ class AccessWorld {
   std::string run() {
     for (int i = 0; i < 60; ++i) {
       act();
-      if (!starts() || random_.chance(1, 2)) continue;
+      if (!starts()) continue;
+      if (!at_start_.empty()) return at_start_;
+      if (random_.chance(1, 2)) continue;
       observe();
       reconcile(/*interrupted=*/false);
-      has_volumes_ = true;
       if (std::string found = violation(); !found.empty()) return found;
     }
     return {};
@@ -66,11 +69,32 @@ class AccessWorld {
   // Whether the members run. Keeps the record on the CA, as a reconcile does.
   bool starts() {
     if (!cluster_) return false;
+    if (!has_volumes_) {
+      if (!may_initialize()) {
+        if (random_.chance(1, 2)) delete_ca();
+        return false;
+      }
+      has_volumes_ = true;
+      at_start_ = violation();  // members serve clients before the first reconcile of roles
+    }
+    ca_limits_ = ca_limits_ || limits_certificates(*cluster_);
+    return true;
+  }
+
+  [[nodiscard]] bool may_initialize() const {
+    const bool exempt = bug_ == AccessBug::reuses_any_ca ||
+                        (bug_ == AccessBug::reuses_ca_with_auth && cluster_->spec.auth);
     Facts facts;
     facts.cluster = *cluster_;
-    if (has_volumes_ || policy_.enabled()) facts.claims[0] = {};
-    ca_limits_ = ca_limits_ || limits_certificates(*cluster_);
-    return !ca_limits_ || !frees_limited_certificates(facts) || bug_ == AccessBug::reuses_any_ca;
+    facts.fresh_cluster_id = 1;
+    facts.ca_limited = ca_limits_ && !exempt;
+    return std::holds_alternative<ChooseClusterId>(plan(facts).step);
+  }
+
+  void delete_ca() {
+    ca_limits_ = false;
+    secrets_.clear();
+    certificates_.clear();
   }
 
   void delete_cluster() {
@@ -175,10 +199,11 @@ class AccessWorld {
   std::optional<api::Cluster> cluster_;
   bool has_volumes_ = false;
   bool ca_limits_ = false;
+  std::string at_start_;                        // the violation when the last empty cluster started
   auth::Policy policy_;                         // on the volumes
   std::map<std::string, api::Client> clients_;  // by common name, as the next two
   std::set<std::string> secrets_;
-  std::set<std::string> certificates_;  // all that were ever issued
+  std::set<std::string> certificates_;  // all that the CA ever issued
 };
 
 TEST(ClientAccess, NeverExceedsTheRequestNorOutlivesTheClient) {
@@ -198,7 +223,7 @@ TEST(ClientAccess, NeverExceedsTheRequestNorOutlivesTheClient) {
 
 TEST(ClientAccess, TheInvariantCatchesEachKnownBug) {
   for (const auto bug : {AccessBug::issues_without_auth, AccessBug::withdraws_only_with_auth,
-                         AccessBug::reuses_any_ca}) {
+                         AccessBug::reuses_any_ca, AccessBug::reuses_ca_with_auth}) {
     std::string found;
     std::uint64_t seed = 0;
     while (seed < 500 && found.find("was deleted") == std::string::npos)
