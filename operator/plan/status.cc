@@ -62,6 +62,18 @@ void identify(const View& view, int ordinal, api::MemberStatus& out) {
   out.role = known->role == "Leader" ? "Voter" : known->role;
 }
 
+// A member without its log exits before it can report that, and the operator deletes no data on a
+// guess. Empty unless the other voters can spare the member.
+std::string lost_log_advice(const View& view, int ordinal, const Pod& pod) {
+  if (!view.spec().storage.log || pod.waiting != "CrashLoopBackOff") return {};
+  const api::ReportedMember* const member = view.member_of(ordinal);
+  if (member == nullptr || !view.safe(view.voters(), member->node_id)) return {};
+  const std::string command = "kubectl -n " + view.cluster().space + " delete ";
+  return ". If the pod's output says that the log is missing, replace the member: " + command +
+         "pvc data-" + pod.name + " log-" + pod.name + " --wait=false && " + command + "pod " +
+         pod.name;
+}
+
 api::MemberStatus member_status(const View& view, int ordinal) {
   ASPEN_ASSERT(ordinal >= 0 && ordinal < view.spec().replicas);
   api::MemberStatus out;
@@ -77,7 +89,7 @@ api::MemberStatus member_status(const View& view, int ordinal) {
   if (pod == nullptr) {
     out.message = "its pod does not exist" + (obstruction.empty() ? "" : ": " + obstruction);
   } else if (!obstruction.empty()) {
-    out.message = obstruction;
+    out.message = obstruction + lost_log_advice(view, ordinal, *pod);
   } else if (report != nullptr && !report->reason.empty()) {
     out.message = report->reason;
   } else if (report != nullptr && !report->error.empty()) {
