@@ -95,6 +95,18 @@ void show_failing(const View& view, Decision& decision) {
                      " failed: " + failing.why;
 }
 
+// The operator may not read namespaces, but the API server gives this reason for refusing a child.
+void show_terminating(const Facts& facts, Decision& decision) {
+  const std::string why = facts.refused + facts.trouble + (facts.failing ? facts.failing->why : "");
+  if (why.find("because it is being terminated") == std::string::npos) return;
+  decision.trouble = "NamespaceTerminating";
+  decision.message =
+      "The namespace " + facts.cluster.space +
+      " is being deleted and cannot run pods again. To rescue the data, set "
+      "persistentVolumeReclaimPolicy: Retain on the PersistentVolumes and copy the Secret " +
+      facts.cluster.name + "-ca. Only then set spec.deletionProtection to false";
+}
+
 // An operation can wait many minutes for a snapshot. Without an operation, the conditions quote the
 // members' own reasons, which include the progress.
 void show_snapshots(const View& view, Decision& decision) {
@@ -172,6 +184,7 @@ Plan plan(const Facts& facts) {
   if (!decision.planned) decision.planned = planned_replacement(view);
   show_failing(view, decision);
   show_snapshots(view, decision);
+  show_terminating(facts, decision);
   if (!facts.refused.empty() && decision.operation.empty() && decision.trouble.empty()) {
     decision.trouble = "ReconcileFailed";
     decision.message = facts.refused;

@@ -138,5 +138,21 @@ TEST_F(DataKeeperTest, AResourceWithAnotherLayoutNeitherMountsNorOwnsTheData) {
   for (const Json& each : data()) EXPECT_FALSE(is_owned_by(each, world_.cluster().uid));
 }
 
+TEST_F(DataKeeperTest, TheStatusNamesATerminatingNamespace) {
+  world_.ask_for(1, {{"deletionProtection", true}});
+  passes();
+  for (const ApiResource* kind :
+       {&resources::stateful_sets, &resources::pods, &resources::services}) {
+    for (const Json& each : world_.kube.all(*kind)) world_.kube.erase(*kind, namespaced_name(each));
+  }
+  refuse(world_, "/services", 403,
+         "unable to create new content in namespace blue because it is being terminated");
+  passes();
+  world_.clock.advance(std::chrono::seconds(30));
+  passes();
+  EXPECT_EQ(world_.condition("Degraded").reason, "NamespaceTerminating");
+  EXPECT_TRUE(has(world_.condition("Degraded").message, "persistentVolumeReclaimPolicy: Retain"));
+}
+
 }  // namespace
 }  // namespace aspen::control
