@@ -75,11 +75,11 @@ bool LogScript::append_and_sync(SegmentLog& log) {
     }
   }
   bool synced = false;
-  log.sync([&](Result<void> done) { synced = done.has_value(); });
+  log.sync([&](const Result<void>& done) { synced = done.has_value(); });
   if (synced) states_.erase(states_.begin(), states_.end() - 1);
   // The log is idle for a while, and writes its hints.
   for (std::uint64_t idle = prng_.between(0, 2); synced && idle > 0; --idle) {
-    log.sync([&](Result<void> done) { synced = done.has_value(); });
+    log.sync([&](const Result<void>& done) { synced = done.has_value(); });
   }
   return synced;
 }

@@ -26,7 +26,7 @@ struct TailScene {
     begin = log->size_bytes();
     EXPECT_TRUE(log->append({{}, {}, {entry}}).has_value());
     end = log->size_bytes();
-    for (int i = 0; i < syncs; ++i) log->sync([](Result<void> done) { EXPECT_TRUE(done); });
+    for (int i = 0; i < syncs; ++i) log->sync([](const Result<void>& done) { EXPECT_TRUE(done); });
   }
   void crash(contract::Crash kind, std::uint64_t seed = 1) {
     Prng prng(seed);
@@ -176,7 +176,7 @@ TEST(SegmentLogTail, AWriteToAVanishedSegmentIsNotAcknowledged) {
   const auto write = [&log] {
     const LogId id{Term(1), log->last() + 1};
     Result<void> done = log->append({{}, {}, contract::make_entries(id, id.index, 1'000)});
-    if (done) log->sync([&done](Result<void> synced) { done = synced; });
+    if (done) log->sync([&done](const Result<void>& synced) { done = synced; });
     return done.has_value();
   };
   for (int i = 0; i < 30; ++i) ASSERT_TRUE(write());
