@@ -115,8 +115,9 @@ bool Pass::displaced() {
 StepResult<> Pass::write_objects() {
   StepResult<> end;
   const bool misfit = !plan::layout_conflict(facts_).empty();
-  // Safety: the advice is to delete this resource, which must not take the former one's data along.
-  if (misfit && !facts_.cluster.status.is("Initialized"))
+  // Safety: a resource that has not started on a former one's data must not take it along.
+  const bool inherits = misfit || !plan::used_claims(facts_).empty();
+  if (inherits && !facts_.cluster.status.is("Initialized"))
     facts_.cluster.spec.storage.when_deleted = api::Retention::retain;
   bool done = settle(keep_data(api_, facts_.cluster), end);
   done = settle(mark_claims(api_, facts_), end) && done;
@@ -129,7 +130,8 @@ StepResult<> Pass::write_objects() {
     }
   }
   facts_.cluster.spec.replicas = plan::replicas_needed(facts_);
-  const bool held = facts_.cluster.spec.paused || misfit || !facts_.foreign.empty();
+  const bool held = facts_.cluster.spec.paused || misfit || !facts_.foreign.empty() ||
+                    !plan::ca_conflict(facts_).empty();
   done = settle(held ? workload_.reset_eviction_policy() : workload_.write(), end) && done;
   if (done) context_.record.children.forget();
   return end;

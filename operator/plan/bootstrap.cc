@@ -126,18 +126,6 @@ bool expects_data(const View& view) {
   return view.spec().restore || (view.spec().etcd && had_data);
 }
 
-// An empty cluster has no users, and serves clients before spec.auth is applied.
-Decision refuse_limited_ca(const View& view) {
-  const std::string& name = view.cluster().name;
-  // The issuer's copy would bring the same CA back.
-  const std::string first = view.spec().issuer ? "Secret " + name + "-issued-ca and then " : "";
-  return stop("OwnershipConflict",
-              "Secret " + name +
-                  "-ca has the CA of a former cluster with authentication, whose clients would "
-                  "have all permissions in an empty one: delete " +
-                  first + "the Secret");
-}
-
 Ruling choose_id(const View& view) {
   ASPEN_ASSERT(view.cluster().status.cluster_id.empty());
   auto on_disks = ids_on_disks(view, Whose::wanted);
@@ -157,7 +145,6 @@ Ruling choose_id(const View& view) {
                   "PersistentVolumeClaims of a former cluster no longer have its data: " + used +
                       ". To start an empty cluster, delete them");
     }
-    if (view.facts().ca_limited) return refuse_limited_ca(view);
   }
   ASPEN_ASSERT(on_disks.size() <= 1);
   Decision decision;
@@ -253,6 +240,8 @@ Ruling forbid(const View& view) {
   }
   if (std::string why = layout_conflict(facts); !why.empty())
     return stop("VolumesExist", std::move(why));
+  if (std::string why = ca_conflict(facts); !why.empty())
+    return stop("OwnershipConflict", std::move(why));
   if (!facts.foreign.empty()) return stop("OwnershipConflict", facts.foreign);
   if (!facts.trouble.empty()) return stop("ReconcileFailed", facts.trouble);
   auto ids = ids_on_disks(view, Whose::wanted);

@@ -124,6 +124,22 @@ std::string layout_conflict(const Facts& facts) {
          ". To discard their data, delete them";
 }
 
+std::string ca_conflict(const Facts& facts) {
+  const api::Cluster& cluster = facts.cluster;
+  const bool has_its_data = std::ranges::any_of(facts.claims, [](const auto& each) {
+    return !each.second.layout.empty() && !each.second.terminating && !each.second.of_former;
+  });
+  if (!facts.ca_limited || has_its_data || !cluster.status.cluster_id.empty()) return {};
+  // A running pod keeps the connections that it has accepted.
+  std::string steps = facts.pods.empty() ? "" : "this AspenCluster and its pods, and then ";
+  // The issuer's copy would bring the same CA back.
+  if (cluster.spec.issuer) steps += "Secret " + cluster.name + "-issued-ca and then ";
+  return "Secret " + cluster.name +
+         "-ca has the CA of a former cluster with authentication, whose clients could exceed "
+         "their permissions in an empty or restored one: delete " +
+         steps + "the Secret";
+}
+
 std::string used_claims(const Facts& facts) {
   std::string names;
   for (const auto& [ordinal, claim] : facts.claims) {

@@ -36,6 +36,10 @@ inline constexpr const char* layout_annotation = "aspen.io/layout";
 [[nodiscard]] std::string layout_of(const api::Spec& spec);
 // Why no pod may mount the claims, and what to do; empty: their layout is that of the spec.
 [[nodiscard]] std::string layout_conflict(const Facts& facts);
+// Why nothing may start with the CA, and what to do; empty: it may. A CA whose certificates rely on
+// authentication belongs to the data that limits them. An empty or restored cluster has other users
+// or none, and serves clients before the operator can change that.
+[[nodiscard]] std::string ca_conflict(const Facts& facts);
 // The names of the claims that have held a cluster's data and are not being deleted; empty: none.
 [[nodiscard]] std::string used_claims(const Facts& facts);
 

@@ -104,6 +104,26 @@ TEST_F(KeptVolumesTest, AFinishedMigrationIsRecordedAndNotRepeated) {
   EXPECT_EQ(outcome(), "VolumesExist");
 }
 
+TEST(KeptCa, ServesOnlyTheDataThatLimitsItsCertificates) {
+  Facts facts;
+  facts.cluster.name = "c";
+  facts.cluster.space = "blue";
+  facts.cluster.spec.restore = api::RestoreWish();
+  EXPECT_EQ(ca_conflict(facts), "");
+  facts.ca_limited = true;
+  EXPECT_TRUE(ca_conflict(facts).ends_with("delete the Secret"));
+  facts.claims[0].restore = restore_done;
+  EXPECT_NE(ca_conflict(facts), "") << "a restored volume has other users";
+  facts.pods[0].name = "c-0";
+  EXPECT_NE(ca_conflict(facts).find("this AspenCluster and its pods"), std::string::npos);
+  facts.claims[0].layout = layout_of(facts.cluster.spec);
+  EXPECT_EQ(ca_conflict(facts), "");
+  facts.claims[0].terminating = true;
+  EXPECT_NE(ca_conflict(facts), "");
+  facts.cluster.status.cluster_id = "0000000000000001";
+  EXPECT_EQ(ca_conflict(facts), "") << "the cluster has marked the CA itself";
+}
+
 TEST_F(KeptVolumesTest, TheFirstElectionIsNoFaultUnlessItLasts) {
   sample_.set_workload(2);
   sample_.add_empty(0);
