@@ -42,7 +42,7 @@ Result<std::string> keep_torn_bytes(FileSystem& files, const std::string& direct
   const std::string unfinished = folder + "torn.new";
   auto names = files.list(directory);
   if (!names) return tl::unexpected(names.error());
-  const std::string_view prefix = range.doubtful ? doubtful_prefix : torn_prefix;
+  const std::string_view stem = range.doubtful ? doubtful_prefix : torn_prefix;
   std::erase_if(*names, [&range](const std::string& name) {
     return !name.starts_with(torn_prefix) || name.starts_with(doubtful_prefix) != range.doubtful;
   });
@@ -55,9 +55,9 @@ Result<std::string> keep_torn_bytes(FileSystem& files, const std::string& direct
   const std::string suffix = "-" + to_hex(*sum);
   if (names->empty() || !names->back().ends_with(suffix)) {
     const std::string newest =
-        names->empty() ? "" : names->back().substr(prefix.size(), torn_number_digits);
+        names->empty() ? "" : names->back().substr(stem.size(), torn_number_digits);
     const std::uint64_t number = parse_number<std::uint64_t>(newest, 16).value_or(0) + 1;
-    names->push_back(std::string(prefix) + to_hex(number) + suffix);
+    names->push_back(std::string(stem) + to_hex(number) + suffix);
   }
   Result<void> done = files.rename(unfinished, folder + names->back());
   for (std::size_t i = 0; done && i + torn_files_max < names->size(); ++i) {
