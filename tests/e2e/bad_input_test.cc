@@ -186,7 +186,7 @@ TEST_F(BadInput, APortInUseIsNamedWithItsFlag) {
 
 TEST_F(BadInput, AnAddressThatIsNotThisMachinesIsNamedWithItsFlag) {
   for (const std::string flag : {"--listen-client", "--listen-peer", "--listen-http"}) {
-    expect_no_start({flag + "=192.0.2.1:2379"}, exit_usage,
+    expect_no_start({flag + "=192.0.2.1:2379", "--insecure-peers"}, exit_usage,
                     {flag + " 192.0.2.1:2379: listen: this machine has no such address"});
     expect_no_start({flag + "=no such host:2379"}, exit_usage,
                     {flag + " 'no such host:2379': expected host:port"});
