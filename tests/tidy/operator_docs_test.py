@@ -204,7 +204,7 @@ class StatusPage(unittest.TestCase):
         """Catches a name that reaches the status in a way that no pattern above knows."""
         deciding = [text for text in sources("plan/*.cc") if re.search(r"\bDecision\b", text)]
         self.assertGreaterEqual(len(deciding), 10)
-        of_kubernetes = {"Failed", "Image", "OnFailure", "Unschedulable"}
+        of_kubernetes = {"CrashLoopBackOff", "Failed", "Image", "OnFailure", "Unschedulable"}
         conditions = reasons()
         known = set(conditions).union(*conditions.values(), operations(), steps(), actions(),
                                       roles(), of_kubernetes, {"Nothing"})
