@@ -101,6 +101,8 @@ void Connection::on_readable(std::span<char> buffer, Instant now) {
 
 void Connection::receive(std::string_view plaintext, Instant now) {
   if (session_ == nullptr) {
+    end_if_revoked();  // the handshake may have begun before the revocation
+    if (over_) return;
     first_bytes_.append(plaintext);
     if (first_bytes_.size() < preface.size() && preface.starts_with(first_bytes_)) return;
     session_ = make_session(now);
@@ -227,6 +229,14 @@ void Connection::go_away() {
 
 void Connection::cancel_requests() {
   if (session_) session_->cancel_requests();
+}
+
+void Connection::end_if_revoked() {
+  if (tls_ == nullptr || shared_.tls == nullptr || !shared_.tls->revokes(tls_->ssl())) return;
+  over_ = true;
+  if (shared_.log == nullptr) return;
+  shared_.log->write("a client was disconnected: its certificate is revoked",
+                     client_info(file_.get(), nullptr, {}).address);
 }
 
 Instant Connection::due() const {

@@ -27,6 +27,8 @@
 
 namespace aspen::net::http {
 
+class TlsAcceptor;
+
 class Connection {
  public:
   // What the connections of a server share.
@@ -39,6 +41,7 @@ class Connection {
     std::string ciphertext{};
     std::string control_socket{};  // its path; empty: none
     Keepalive keepalive{};
+    TlsAcceptor* tls = nullptr;  // null: there are no revocation lists
   };
 
   // `ssl`: null for plaintext.
@@ -57,6 +60,8 @@ class Connection {
   [[nodiscard]] bool has_session() const noexcept { return session_ != nullptr; }
   void go_away();
   void cancel_requests();
+  // Without a last response: a revoked client gets no further byte.
+  void end_if_revoked();
 
   [[nodiscard]] int file() const noexcept { return file_.get(); }
   // What epoll should report.

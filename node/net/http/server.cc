@@ -55,9 +55,9 @@ struct ListenerTls {
 
 // Constant once the threads run.
 struct Server::Common {
-  std::unique_ptr<TlsAcceptor> tls;
   std::optional<RejectionLog> log;
   std::vector<std::unique_ptr<Loop>> loops;  // the first has the listeners
+  std::unique_ptr<TlsAcceptor> tls;          // it posts to the loops, so it ends before them
 };
 
 class Server::Loop final : public Executor {
@@ -83,12 +83,21 @@ class Server::Loop final : public Executor {
     return events_->watch(listener.acceptor.file(), EPOLLIN, listener.key);
   }
   void start() {
+    shared_.tls = common_.tls.get();
     thread_ = std::thread([this] { run(); });
   }
 
   void post(std::function<void()> task) override;
   void drain_connections(Duration delay) {
     post([this, at = clock_.now() + delay] { drain_at_ = at; });
+  }
+  void close_revoked() {
+    post([this] {
+      for (Client& client : clients_) {
+        client.end_if_revoked();
+        update(client);
+      }
+    });
   }
   // Of the first loop. It tells the others, behind the last connection that it gave them.
   void stop_all(Duration grace) {
@@ -384,7 +393,9 @@ Result<std::unique_ptr<Server>> Server::open(const Options& options, const Ports
   Loop& loop = *common.loops.front();
   if (ports.certificates != nullptr) {
     Result<std::unique_ptr<TlsAcceptor>> tls =
-        TlsAcceptor::make(*ports.certificates, ports.log, options.certificate_optional);
+        TlsAcceptor::make(*ports.certificates, ports.log, options.certificate_optional, [&common] {
+          for (const auto& each : common.loops) each->close_revoked();
+        });
     if (!tls) return tl::unexpected(tls.error());
     common.tls = std::move(*tls);
   }

@@ -61,13 +61,15 @@ TlsAcceptor::~TlsAcceptor() {
 }
 
 Result<std::unique_ptr<TlsAcceptor>> TlsAcceptor::make(CertificateSource& source, LogSink* log,
-                                                       bool certificate_optional) {
+                                                       bool certificate_optional,
+                                                       std::function<void()> renewed) {
   std::unique_ptr<TlsAcceptor> made(new TlsAcceptor(source, log, certificate_optional));
   // First of all: a renewal that comes in between is used twice, and not forgotten.
-  source.set_listener([raw = made.get()] {
-    const Result<void> renewed = raw->renew();
-    if (renewed || raw->log_ == nullptr) return;
-    raw->log_->error("http2", "renewed certificates cannot be used", {{"error", renewed.error()}});
+  source.set_listener([raw = made.get(), renewed = std::move(renewed)] {
+    const Result<void> used = raw->renew();
+    if (used) return renewed();
+    if (raw->log_ == nullptr) return;
+    raw->log_->error("http2", "renewed certificates cannot be used", {{"error", used.error()}});
   });
   if (const Result<void> first = made->renew(); !first) return tl::unexpected(first.error());
   return made;
@@ -89,6 +91,11 @@ tls::SslPtr TlsAcceptor::accept() {
   ASPEN_ASSERT(ssl != nullptr);
   ::SSL_set_accept_state(ssl.get());
   return ssl;
+}
+
+bool TlsAcceptor::revokes(const SSL* connection) {
+  const std::lock_guard lock(mutex_);
+  return tls::revokes(context_.get(), connection);
 }
 
 std::string explain_handshake_failure(const SSL* ssl) {

@@ -1,11 +1,13 @@
 // The TLS configuration of a server: 1.2 and newer, HTTP/2 and HTTP/1.1 by ALPN, with the
 // certificates that their source has at the time: new connections get what is current, existing
-// ones go on. Clients must show a certificate of the bundle's CAs if the source had a bundle at the
-// start. Where that is optional, a certificate that is sent must still be valid.
+// ones go on unless they are revoked. Clients must show a certificate of the bundle's CAs if the
+// source had a bundle at the start. Where that is optional, a certificate that is sent must still
+// be valid.
 //
 // Owner: the server. Thread: any; renewals come on one of the source.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -19,17 +21,20 @@ namespace aspen::net::http {
 
 class TlsAcceptor {
  public:
-  // The source outlives it; `log` may be null. Possible errors: invalid_argument (OpenSSL refuses
-  // the certificates; detail: its error).
+  // The source outlives it; `log` may be null. `renewed` is called on the source's thread. Possible
+  // errors: invalid_argument (OpenSSL refuses the certificates; detail: its error).
   [[nodiscard]] static Result<std::unique_ptr<TlsAcceptor>> make(CertificateSource& source,
                                                                  LogSink* log,
-                                                                 bool certificate_optional = false);
+                                                                 bool certificate_optional,
+                                                                 std::function<void()> renewed);
   ~TlsAcceptor();
   TlsAcceptor(const TlsAcceptor&) = delete;
   TlsAcceptor& operator=(const TlsAcceptor&) = delete;
 
   // For a new connection.
   [[nodiscard]] tls::SslPtr accept();
+  // Whether the current revocation lists name the client of this connection.
+  [[nodiscard]] bool revokes(const SSL* connection);
 
  private:
   TlsAcceptor(CertificateSource& source, LogSink* log, bool certificate_optional);

@@ -108,23 +108,28 @@ int find_anchor(X509** issuer, X509_STORE_CTX* context, X509* certificate) {
   return found;
 }
 
+bool is_listed(const PeerRules& rules, X509* certificate) {
+  return std::ranges::any_of(rules.lists, [certificate](const CrlPtr& list) {
+    return ::X509_CRL_get0_by_cert(list.get(), nullptr, certificate) == 1;
+  });
+}
+
+bool lists_one_of(const PeerRules& rules, const STACK_OF(X509) * chain) {
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    if (is_listed(rules, sk_X509_value(chain, i))) return true;
+  }
+  return false;
+}
+
 // A verified chain ends at its first anchor. A revoked CA above that counts too, if the CA file has
 // it or, as in etcd, the other side presents it.
 bool has_revoked(X509_STORE_CTX* context, const PeerRules& rules) {
   constexpr int issuers_max = 10;
-  const auto revoked = [&rules](X509* certificate) {
-    return std::ranges::any_of(rules.lists, [certificate](const CrlPtr& list) {
-      return ::X509_CRL_get0_by_cert(list.get(), nullptr, certificate) == 1;
-    });
-  };
-  const auto* presented = ::X509_STORE_CTX_get0_untrusted(context);
-  for (int i = 0; i < sk_X509_num(presented); ++i) {
-    if (revoked(sk_X509_value(presented, i))) return true;
-  }
+  if (lists_one_of(rules, ::X509_STORE_CTX_get0_untrusted(context))) return true;
   X509* certificate = ::X509_STORE_CTX_get_current_cert(context);
   CertificatePtr issuer;
   for (int i = 0; i < issuers_max; ++i) {
-    if (revoked(certificate)) return true;
+    if (is_listed(rules, certificate)) return true;
     X509* found = nullptr;
     if (::X509_STORE_CTX_get1_issuer(&found, context, certificate) != 1) break;
     issuer.reset(found);
@@ -224,6 +229,11 @@ bool restrict_peers(SSL_CTX* context, const Certificates& certificates) {
   ASPEN_ASSERT(kept == 1);
   ::X509_STORE_set_verify_cb(store, judge_certificate);
   return true;
+}
+
+bool revokes(const SSL_CTX* context, const SSL* connection) {
+  const PeerRules* rules = rules_of(::SSL_CTX_get_cert_store(context));
+  return rules != nullptr && lists_one_of(*rules, ::SSL_get0_verified_chain(connection));
 }
 
 bool verifies_peers(const SSL_CTX* context) {

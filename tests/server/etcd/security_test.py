@@ -156,6 +156,25 @@ class Tls(SecurityTest):
         wait_until(lambda: not admits(member, tls("b")), "the new list is in use")
         self.assertTrue(admits(member, tls("c")))
 
+    def test_a_revocation_closes_the_connections_of_that_certificate_alone(self):
+        def asks(connection):
+            try:
+                connection.request("GET", "/version")
+                return bool(connection.getresponse().read())
+            except OSError:
+                return False
+
+        revoke("client.crl", "c")
+        member, = self.start([*mutual_tls(), "--client-crl-file", path("client.crl")],
+                             client="https")
+        with connect(member, tls("a")) as valid, connect(member, tls("b")) as revoked:
+            self.assertTrue(asks(valid) and asks(revoked))
+            kept = valid.sock
+            revoke("client.crl", "b")
+            wait_until(lambda: not asks(revoked), "the open connection is closed")
+            self.assertTrue(asks(valid))
+            self.assertIs(valid.sock, kept)
+
     def test_a_common_name_is_a_login_only_with_client_cert_auth(self):
         for flags, of_a, of_b in ((mutual_tls(), None, "etcdserver: permission denied"),
                                   (mutual_tls()[:-1], *["etcdserver: user name is empty"] * 2)):
