@@ -7,6 +7,7 @@
 
 #include "node/base/assert.h"
 #include "operator/control/cluster_api.h"
+#include "operator/control/crl_secret.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
@@ -21,6 +22,10 @@ constexpr Duration renewal_check = std::chrono::hours(1);
 constexpr Duration unlisted_check = std::chrono::seconds(30);
 constexpr Duration client_retry = std::chrono::seconds(1);
 
+bool is_usable_by(const Json* secret, const api::Client& client) {
+  return secret != nullptr && (is_controlled_by(*secret, client.uid) || is_orphan(*secret));
+}
+
 }  // namespace
 
 class ClientReconciler::ClientPass {
@@ -31,6 +36,7 @@ class ClientReconciler::ClientPass {
         key_(key),
         record_(record),
         stop_(stop),
+        api_({ports.api, ports.caches, ports.clock}, key, record.own_writes, stop),
         resource_(ports.caches.store(resources::aspen_clusters).find(key)) {
     if (resource_ == nullptr) return;
     if (auto decoded = api::decode_cluster(*resource_)) cluster_ = *std::move(decoded);
@@ -44,12 +50,15 @@ class ClientReconciler::ClientPass {
     const KnownClients clients = read_clients();
     write_access(clients);
     if (!current) return ReconcileResult::suspend(caches_follow);
+    ca_ = read_ca();
+    if (ca_) revoke_certificates(clients);
     for (const api::Client& client : clients.all) {
       if (stop_.stop_requested() || !ports_.leads()) return {true, client_retry};
       reconcile_client(client);
     }
+    if (ca_) save_certificates();
     if (failed_) return {true, client_retry};
-    if (!listed && cluster_ && plan::manages_access(*cluster_)) return {false, unlisted_check};
+    if (!listed && ca_) return {false, unlisted_check};
     return {false, clients.all.empty() ? Duration() : renewal_check};
   }
 
@@ -87,6 +96,72 @@ class ClientReconciler::ClientPass {
                           ObjectReference::of(*resource_)});
   }
 
+  // Also of a cluster that is absent.
+  [[nodiscard]] std::optional<SecretContent> read_ca() const {
+    if (cluster_ && cluster_->spec.tls == api::TlsMode::disabled) return std::nullopt;
+    api::Cluster named;
+    named.name = key_.name;
+    const Object secret = api_.seen(resources::secrets, secret_name(named, SecretKind::authority));
+    return secret == nullptr ? std::nullopt : read_secret(*secret);
+  }
+
+  // Nothing unless the Secret is the client's, and has a certificate that the CA issued for it.
+  [[nodiscard]] std::optional<CertificateFacts> certificate_in(const Json* secret,
+                                                               const api::Client& client) const {
+    if (!is_usable_by(secret, client)) return std::nullopt;
+    const auto content = read_secret(*secret);
+    if (!content) return std::nullopt;
+    const KeyPair& pair = content->pair;
+    auto leaf = ports_.authority.inspect(pair.certificate);
+    // The bundle has both CAs during a rotation.
+    const bool own = leaf && leaf->common_name == plan::client_common_name(client) &&
+                     ports_.authority.fits(pair.certificate, pair.key, ca_->authorities);
+    return own ? std::optional(*std::move(leaf)) : std::nullopt;
+  }
+
+  void record_certificate(const api::Client& client, const CertificateFacts& leaf) {
+    record_.certificates.record(client, {leaf.serial, leaf.issuer, leaf.not_after});
+  }
+
+  // The Secrets also show certificates of release 0.5.0, and those of a pass that was cut short.
+  void revoke_certificates(const KnownClients& clients) {
+    crl_.emplace(CrlSecret::Ports{api_, ports_.authority, record_.certificates}, key_.name,
+                 cluster_ && !cluster_->deleting ? &*cluster_ : nullptr);
+    crl_error_ = crl_->load();
+    std::vector<api::Client> allowed;
+    const Store& secrets = ports_.caches.store(resources::client_secrets);
+    for (const api::Client& client : clients.all) {
+      const Object secret = secrets.find({client.space, client.secret});
+      if (const auto leaf = certificate_in(secret.get(), client)) record_certificate(client, *leaf);
+      if (!cluster_ || plan::is_open_to(*cluster_, client.space)) allowed.push_back(client);
+    }
+    const std::int64_t now = unix_seconds(ports_.clock);
+    if (record_.certificates.update(allowed, clients.complete_for, now) > 0) {
+      warn("RevocationListFull",
+           "More than " + std::to_string(plan::revoked_max) +
+               " certificates of deleted AspenClients have not expired, and the oldest are no "
+               "longer listed as revoked: rotate the CA");
+    }
+    if (crl_error_.empty()) crl_error_ = crl_->save(ca_->pair, now);
+  }
+
+  // With the certificates that this pass has issued.
+  void save_certificates() {
+    if (crl_error_.empty()) crl_error_ = crl_->save(ca_->pair, unix_seconds(ports_.clock));
+    failed_ = failed_ || !crl_error_.empty();
+    // The first failure is usually a conflict with the pass that sets the Secret's owners.
+    const bool repeated = std::exchange(record_.crl_failed, !crl_error_.empty());
+    if (record_.errors.is_new("crl", repeated ? crl_error_ : ""))
+      warn("RevocationFailed", "Cannot update the revocation list: " + crl_error_);
+  }
+
+  void warn(const char* reason, const std::string& message) {
+    ports_.log.warn("clients", message, {{"cluster", to_string(key_)}});
+    if (resource_ == nullptr) return;
+    ports_.events.record({EventType::warning, reason, "RevokeCertificates", message,
+                          ObjectReference::of(*resource_)});
+  }
+
   // The CA that the client may use. The error is the message for its status.
   [[nodiscard]] tl::expected<SecretContent, std::string> authority_for(
       const api::Client& client) const {
@@ -102,17 +177,14 @@ class ClientReconciler::ClientPass {
     if (cluster_->spec.tls == api::TlsMode::disabled) {
       return tl::unexpected(who + " has TLS disabled: its clients need no credentials");
     }
-    const Object authority = ports_.caches.store(resources::secrets)
-                                 .find({key_.space, secret_name(*cluster_, SecretKind::authority)});
-    auto content = authority == nullptr ? std::nullopt : read_secret(*authority);
-    if (!content) return tl::unexpected(who + " has no CA yet");
-    return *std::move(content);
+    if (!ca_) return tl::unexpected(who + " has no CA yet");
+    return *ca_;
   }
 
   // Deletes the Secret if the cluster refuses the namespace. Returns why it stays, if it should
   // not. A missing cluster revokes nothing: it may be restored or applied again in a moment.
   std::string revoke(ClusterApi& api, const api::Client& client, const Json& secret) {
-    if (!is_controlled_by(secret, client.uid) && !is_orphan(secret)) return {};
+    if (!is_usable_by(&secret, client)) return {};
     if (!cluster_ || plan::is_open_to(*cluster_, client.space)) return {};
     const ApiResult<void> removed = api.remove(resources::client_secrets, client.secret,
                                                {text_field(secret, {"metadata", "uid"})});
@@ -137,6 +209,8 @@ class ClientReconciler::ClientPass {
                     .make_client(client, *cluster_, authority, owned ? present : nullptr);
     if (!made) return tl::unexpected(who + " cannot be created: " + made.error().what);
     const Json* secret = present;
+    if (*made && !crl_error_.empty())
+      return tl::unexpected("no certificate is issued that could not be revoked: " + crl_error_);
     if (*made) {
       Json& object = **made;
       // Of two clients that would adopt it, one fails.
@@ -155,26 +229,18 @@ class ClientReconciler::ClientPass {
     const auto content = read_secret(*secret);
     const auto facts = content ? ports_.authority.inspect(content->pair.certificate)
                                : Result<CertificateFacts>(fail(Code::corrupt, "no certificate"));
+    if (facts) record_certificate(client, *facts);
     return facts ? facts->not_after : 0;
   }
 
   [[nodiscard]] plan::CredentialFacts facts_of(const api::Client& client,
-                                               const SecretContent& authority,
                                                const Json* secret) const {
     plan::CredentialFacts facts;
     auto error = access_errors_.find(std::string(auth::root));
     if (error == access_errors_.end()) error = access_errors_.find(plan::client_role(client));
     if (error != access_errors_.end()) facts.unapplied = error->second;
-    facts.has_secret =
-        secret != nullptr && (is_controlled_by(*secret, client.uid) || is_orphan(*secret));
-    const auto content = facts.has_secret ? read_secret(*secret) : std::nullopt;
-    if (!content) return facts;
-    const KeyPair& pair = content->pair;
-    const auto leaf = ports_.authority.inspect(pair.certificate);
-    // The bundle has both CAs during a rotation.
-    facts.signed_by_cluster =
-        leaf && leaf->common_name == plan::client_common_name(client) &&
-        ports_.authority.fits(pair.certificate, pair.key, authority.authorities);
+    facts.has_secret = is_usable_by(secret, client);
+    facts.signed_by_cluster = certificate_in(secret, client).has_value();
     return facts;
   }
 
@@ -188,7 +254,7 @@ class ClientReconciler::ClientPass {
       return {false, why, 0, client.status.access, client.status.legacy_access_to};
     }
     auto [wanted, status] =
-        plan::plan_credential(*cluster_, client, facts_of(client, *authority, present.get()));
+        plan::plan_credential(*cluster_, client, facts_of(client, present.get()));
     status.not_after = present ? client.status.not_after : 0;
     if (!wanted) return status;
     const auto issued = issue(api, client, *authority, present.get());
@@ -225,8 +291,12 @@ class ClientReconciler::ClientPass {
   const NamespacedName& key_;
   Record& record_;
   const std::stop_token& stop_;
+  ClusterApi api_;  // in the cluster's namespace
   const Object resource_;
   std::optional<api::Cluster> cluster_;
+  std::optional<SecretContent> ca_;
+  std::optional<CrlSecret> crl_;  // if there is a CA
+  std::string crl_error_;         // why it is not current; empty: it is
   AccessWriter::RoleErrors access_errors_;
   bool failed_ = false;  // something must be tried again that no event will announce
 };

@@ -4,7 +4,8 @@
 // An error goes into the status of its AspenClient and delays no other. A Secret that belongs to
 // someone else is never overwritten; an orphan that the operator made is adopted. The Secret is
 // deleted with its AspenClient, or when its namespace loses permission, and so is its user, which
-// ends the access at once. plan/credentials.h decides who gets a certificate.
+// ends the access at once. Its certificates are revoked, too. plan/credentials.h decides who gets a
+// certificate.
 //
 // The key is the AspenCluster that the clients refer to, whatever their namespaces.
 //
@@ -17,6 +18,7 @@
 #include "operator/control/access_writer.h"
 #include "operator/control/own_writes.h"
 #include "operator/control/reconciler.h"
+#include "operator/plan/certificate_index.h"
 
 namespace aspen::control {
 
@@ -32,6 +34,8 @@ class ClientReconciler {
     AccessWriter access;
     OwnWrites own_writes;
     LastErrors errors;
+    plan::CertificateIndex certificates;  // also those that could not be saved yet
+    bool crl_failed = false;              // in the last pass
   };
 
   ReconcilerPorts ports_;

@@ -36,12 +36,22 @@ void ClusterObserver::observe_pods() {
   }
 }
 
+bool ClusterObserver::is_lone_log(const plan::Claim& claim) const {
+  constexpr std::string_view front = "log-";
+  if (!claim.name.starts_with(front) || !claim.bound || claim.terminating || claim.of_former)
+    return false;
+  const std::string pod = claim.name.substr(front.size());
+  return plan::ordinal_of(facts_.cluster, pod).has_value() &&
+         api_.seen(resources::claims, front_of_claims + pod) == nullptr;
+}
+
 void ClusterObserver::observe_claims(const Json& resource) {
   const std::string front = front_of_claims;
   for (const Object& object : api_.all_seen(resources::claims)) {
     plan::Claim claim = observe_claim(*object);
     claim.of_former = is_owned_by_another(*object, facts_.cluster.uid);
     claim.left_over = is_blank_claim(*object) && is_older(*object, resource);
+    if (is_lone_log(claim)) facts_.lone_logs.push_back(claim.name);
     if (!claim.name.starts_with(front)) continue;
     const auto ordinal = plan::ordinal_of(facts_.cluster, claim.name.substr(front.size()));
     if (!ordinal) continue;

@@ -27,6 +27,7 @@ class ClusterObserver {
 
  private:
   void observe_pods();
+  [[nodiscard]] bool is_lone_log(const plan::Claim& claim) const;
   void observe_claims(const Json& resource);
   void observe_hosts();
   void observe_host_of(const std::string& name);

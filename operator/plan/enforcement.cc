@@ -74,6 +74,12 @@ Ruling regain_access(const View& view) {
   decision.trouble = "AccessDenied";
   decision.again_seconds = 2;
   decision.message = "The members deny the operator access. ";
+  if (view.spec().tls == api::TlsMode::disabled) {
+    decision.message +=
+        "The data has authentication enabled, which needs certificates. Delete this AspenCluster, "
+        "which keeps the volumes, and apply it with spec.auth and without tls.mode: Disabled";
+    return decision;
+  }
   if (!view.spec().auth) {
     decision.message += unmanaged_auth;
     return decision;

@@ -150,6 +150,7 @@ struct Facts {
   // By ordinal.
   std::map<int, Pod> pods;
   std::map<int, Claim> claims;
+  std::vector<std::string> lone_logs;      // bound log claims whose data claim does not exist
   std::map<int, api::NodeReport> reports;  // of pods that exist
   std::optional<Workload> workload;
   // By name. Of one that is not here nothing is known and nothing is concluded, unless `all_hosts`:

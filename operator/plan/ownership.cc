@@ -146,6 +146,7 @@ std::string used_claims(const Facts& facts) {
     const bool used = !claim.layout.empty() || !claim.origin.empty();
     if (used && !claim.terminating) list_claims(facts, ordinal, names);
   }
+  for (const std::string& name : facts.lone_logs) names += (names.empty() ? "" : ", ") + name;
   return names;
 }
 

@@ -20,6 +20,7 @@ namespace {
 
 constexpr const char* config_dir = "/etc/aspen/config";
 constexpr const char* tls_dir = "/etc/aspen/tls";
+constexpr const char* crl_dir = "/etc/aspen/crl";
 
 void line(std::string& text, const char* key, const std::string& value) {
   // The schema admits no character that TOML would have to escape.
@@ -72,6 +73,11 @@ const char* peer_transport(const api::Spec& spec, const Defaults& defaults) {
   return spec.peer_transport == api::PeerTransport::quic || older ? "quic" : "quic-or-tcp";
 }
 
+// Pods of 0.5.0 must not restart for it.
+bool checks_revocation(const api::Spec& spec, const Defaults& defaults) {
+  return spec.tls == api::TlsMode::managed && !is_before(node_version(spec, defaults), "0.6.0");
+}
+
 // Empty: all of it.
 std::string retained_history(const api::Cluster& cluster) {
   const std::string& asked = cluster.spec.settings.auto_compaction;
@@ -107,6 +113,8 @@ std::string config_file(const api::Cluster& cluster, const Defaults& defaults) {
     line(text, (key + "key").c_str(), std::string(tls_dir) + "/tls.key");
     line(text, (key + "ca").c_str(), std::string(tls_dir) + "/ca.crt");
   }
+  if (checks_revocation(spec, defaults))
+    line(text, "client-tls-crl", std::string(crl_dir) + "/" + crl_key);
   auth_settings(text, cluster);
   ASPEN_ASSERT(text.find("peer-tls-ca") != std::string::npos);
   return text;
@@ -161,6 +169,9 @@ Json container(const api::Cluster& cluster, const Defaults& defaults) {
   if (spec.storage.log) mounts.push_back({{"name", "log"}, {"mountPath", log_dir}});
   if (spec.tls == api::TlsMode::managed) {
     mounts.push_back({{"name", "tls"}, {"mountPath", tls_dir}, {"readOnly", true}});
+  }
+  if (checks_revocation(spec, defaults)) {
+    mounts.push_back({{"name", "crl"}, {"mountPath", crl_dir}, {"readOnly", true}});
   }
   const Json drain = {"aspenctl", "node", "drain", "--data-dir", data_dir};
   return {{"name", "aspen"},
@@ -218,13 +229,18 @@ Json spread(const api::Cluster& cluster) {
   return constraints;
 }
 
-Json volumes(const api::Cluster& cluster) {
+Json volumes(const api::Cluster& cluster, const Defaults& defaults) {
   Json list =
       Json::array({{{"name", "config"}, {"configMap", {{"name", cluster.name + "-config"}}}}});
   if (cluster.spec.tls == api::TlsMode::managed) {
     list.push_back(
         {{"name", "tls"},
          {"secret", {{"secretName", cluster.name + "-peer-tls"}, {"defaultMode", 0440}}}});
+  }
+  if (checks_revocation(cluster.spec, defaults)) {
+    list.push_back(
+        {{"name", "crl"},
+         {"secret", {{"secretName", crl_secret_name(cluster.name)}, {"defaultMode", 0440}}}});
   }
   return list;
 }
@@ -252,7 +268,7 @@ Json pod_spec(const api::Cluster& cluster, const Defaults& defaults) {
                {"securityContext", security(defaults.pod_user)},
                {"affinity", affinity(cluster)},
                {"containers", Json::array({container(cluster, defaults)})},
-               {"volumes", volumes(cluster)}};
+               {"volumes", volumes(cluster, defaults)}};
   for (const std::string& secret : defaults.pull_secrets) {
     spec["imagePullSecrets"].push_back({{"name", secret}});
   }
@@ -324,6 +340,10 @@ void add_environment(const Json& variables, Json& pod) {
 
 const char* volume_dir(const api::Spec& spec) noexcept {
   return spec.storage.log ? data_dir : "/var/lib/aspen";
+}
+
+std::string crl_secret_name(const std::string& cluster_name) {
+  return cluster_name + "-crl";
 }
 
 Json selector_labels(const api::Cluster& cluster) {

@@ -22,6 +22,10 @@ inline constexpr const char* data_dir = "/var/lib/aspen/data";
 inline constexpr const char* log_dir = "/var/lib/aspen/data/log";
 [[nodiscard]] const char* volume_dir(const api::Spec& spec) noexcept;
 
+// The Secret with the revocation list for client certificates, and its key.
+[[nodiscard]] std::string crl_secret_name(const std::string& cluster_name);
+inline constexpr const char* crl_key = "crl.pem";
+
 // What the operator brings where the specification is silent.
 struct Defaults {
   std::string image_repository;  // "aspen/node"

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -34,7 +35,12 @@ struct CertificateFacts {
   CertificateUsage usage = CertificateUsage::client;
   std::int64_t not_before = 0;
   std::int64_t not_after = 0;
+  std::string serial{};  // hexadecimal
+  std::string issuer{};  // its name as DER, in base64
 };
+
+// Serial numbers by issuer, both as in CertificateFacts.
+using RevokedSerials = std::map<std::string, std::vector<std::string>>;
 
 // An authority that an issuer has signed, with a second certificate for the same key. By that one
 // its leaves are accepted, and nobody else whom the issuer has signed. That certificate lasts ten
@@ -60,6 +66,12 @@ class CertificateAuthority {
   // `authority` is no CA or its key is another one's).
   [[nodiscard]] virtual Result<KeyPair> issue(const KeyPair& authority,
                                               const CertificateRequest& request) = 0;
+  // One revocation list for `authority`, and one for each other issuer in `revoked`. `authority`
+  // signs them all, since the key of a former CA is gone and nodes check no signature of a list.
+  // Malformed entries are left out. Possible errors: invalid_argument (`authority` cannot sign).
+  [[nodiscard]] virtual Result<std::string> revoke(const KeyPair& authority,
+                                                   const RevokedSerials& revoked,
+                                                   std::int64_t at) = 0;
   // The first certificate of `pem`. Possible errors: corrupt.
   [[nodiscard]] virtual Result<CertificateFacts> inspect(const std::string& pem) = 0;
   // Whether `key` belongs to the first certificate of `pem`, and one of the bundle `authorities`

@@ -13,7 +13,8 @@ namespace {
 api::NodeReport report_of(const client::Outcome<client::MemberProbe>& probe) {
   if (!probe) {
     api::NodeReport refused = unreachable(probe.error().message);
-    refused.denied = probe.error().code == Code::permission_denied;
+    refused.denied = probe.error().code == Code::permission_denied ||
+                     probe.error().reason == Reason::login_required;
     return refused;
   }
   api::NodeReport found = node_report_of(probe->state, probe->metrics);

@@ -17,6 +17,7 @@
 #include "node/base/limits.h"
 #include "node/net/tls/openssl.h"
 #include "node/net/tls/pem.h"
+#include "operator/adapter/x509/crl.h"
 #include "operator/adapter/x509/line.h"
 
 namespace aspen::adapter::x509 {
@@ -139,11 +140,15 @@ CertificatePtr begin_certificate(const std::string& name, const Period& period, 
   return added == 1 ? std::move(certificate) : nullptr;
 }
 
+// Ed25519 and Ed448 hash for themselves.
+const EVP_MD* digest_for(const EVP_PKEY* signer) {
+  const bool plain = EVP_PKEY_is_a(signer, "ED25519") == 1 || EVP_PKEY_is_a(signer, "ED448") == 1;
+  return plain ? nullptr : ::EVP_sha256();
+}
+
 // False if this kind of key cannot sign.
 bool sign(X509* certificate, EVP_PKEY* signer) {
-  // Ed25519 and Ed448 hash for themselves.
-  const bool plain = EVP_PKEY_is_a(signer, "ED25519") == 1 || EVP_PKEY_is_a(signer, "ED448") == 1;
-  return ::X509_sign(certificate, signer, plain ? nullptr : ::EVP_sha256()) > 0;
+  return ::X509_sign(certificate, signer, digest_for(signer)) > 0;
 }
 
 KeyPtr make_key() {
@@ -326,6 +331,24 @@ Result<KeyPair> X509Authority::issue(const KeyPair& authority, const Certificate
   return pem_of(leaf.get(), key.get());
 }
 
+Result<std::string> X509Authority::revoke(const KeyPair& authority, const RevokedSerials& revoked,
+                                          std::int64_t at) {
+  const std::optional<Issuer> issuer = parse_issuer(authority);
+  if (!issuer) return refuse("revocation list: the issuer is not a CA, or the key is another's");
+  RevokedSerials lists = revoked;
+  lists.try_emplace(encode_name(::X509_get_subject_name(issuer->certificate.get())));
+  const BioPtr text(::BIO_new(::BIO_s_mem()));
+  ASPEN_ASSERT(text != nullptr);
+  for (const auto& [name, serials] : lists) {
+    const net::tls::CrlPtr list = make_crl(name, serials, at, std::max(at, issuer->end));
+    if (list == nullptr) continue;
+    if (::X509_CRL_sign(list.get(), issuer->key.get(), digest_for(issuer->key.get())) <= 0)
+      return refuse("revocation list: the CA's key cannot sign");
+    ASPEN_ASSERT(::PEM_write_bio_X509_CRL(text.get(), list.get()) == 1);
+  }
+  return net::tls::text_of(text.get());
+}
+
 Result<CertificateFacts> X509Authority::inspect(const std::string& pem) {
   if (pem.size() > limits::certificate_file_bytes_max) {
     return fail(Code::corrupt, "certificate: longer than 256 KiB");
@@ -344,6 +367,8 @@ Result<CertificateFacts> X509Authority::inspect(const std::string& pem) {
   facts.usage = serves ? CertificateUsage::server_and_client : CertificateUsage::client;
   facts.not_before = seconds_of(::X509_get0_notBefore(certificate));
   facts.not_after = end_of_chain(chain);
+  facts.serial = serial_of(certificate);
+  facts.issuer = encode_name(::X509_get_issuer_name(certificate));
   ::ERR_clear_error();
   return facts;
 }

@@ -49,6 +49,24 @@ class ClientReconcilerTest : public testing::Test {
     return world_.kube.get(resources::secrets, {space, name});
   }
 
+  [[nodiscard]] std::string serial_of(const std::string& space, const std::string& name) {
+    const std::string pem = read_secret(secret(space, name)).value().pair.certificate;
+    return world_.authority.inspect(pem).value().serial;
+  }
+  [[nodiscard]] bool is_revoked(const std::string& serial) const {
+    const std::string list = text_field(secret("blue", "c-crl"), {"data", "crl.pem"});
+    return has(decode_base64(list).value(), serial);
+  }
+  // As the garbage collector does it.
+  void delete_client(const std::string& space, const std::string& name) {
+    world_.kube.erase(resources::aspen_clients, {space, name});
+    world_.kube.erase(resources::secrets, {space, name});
+  }
+  void reconcile_after_restart() {
+    world_.look();
+    result_ = ClientReconciler(world_.ports()).reconcile(world_.key, world_.source.get_token());
+  }
+
   // Of the user, in the cluster.
   [[nodiscard]] bool may(const std::string& user, auth::Mode mode, const std::string& key) const {
     const auth::Caller caller{false, user};
@@ -101,6 +119,66 @@ TEST_F(ClientReconcilerTest, AClientGetsItsSecretOnceAndForItself) {
   world_.kube.forget_calls();
   for (int i = 0; i < 3; ++i) reconcile();
   EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
+}
+
+TEST_F(ClientReconcilerTest, TheCertificatesOfADeletedClientStayRevokedForItsSuccessor) {
+  ask_full("blue", "shop");
+  reconcile();
+  const std::string first = serial_of("blue", "shop");
+  world_.kube.erase(resources::secrets, {"blue", "shop"});
+  reconcile();
+  const std::string second = serial_of("blue", "shop");
+  EXPECT_FALSE(is_revoked(first) || is_revoked(second));
+  delete_client("blue", "shop");
+  ask_full("blue", "shop");
+  reconcile_after_restart();
+  EXPECT_TRUE(is_revoked(first) && is_revoked(second));
+  EXPECT_FALSE(is_revoked(serial_of("blue", "shop")));
+}
+
+TEST_F(ClientReconcilerTest, AClientIsRevokedWhileItsClusterIsAbsentOrRefusesItsNamespace) {
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  for (const char* name : {"shop", "web"}) ask_full("green", name);
+  reconcile();
+  const std::string shop = serial_of("green", "shop");
+  const std::string web = serial_of("green", "web");
+  world_.kube.erase(resources::aspen_clusters, world_.key);
+  delete_client("green", "shop");
+  reconcile_after_restart();
+  EXPECT_TRUE(is_revoked(shop));
+  EXPECT_FALSE(is_revoked(web));
+  world_.ask_for(1);
+  reconcile();
+  EXPECT_TRUE(is_revoked(web));
+}
+
+TEST_F(ClientReconcilerTest, AnInheritedCertificateIsRecordedAndADamagedListIsRepaired) {
+  inherit("shop");
+  const std::string serial = serial_of("blue", "shop");
+  world_.kube.erase(resources::secrets, {"blue", "c-crl"});
+  reconcile_after_restart();
+  delete_client("blue", "shop");
+  reconcile_after_restart();
+  for (const char* damage :
+       {R"({"data": {"crl.pem": ""}})", R"({"metadata": {"labels": null}})", R"({"data": null})"}) {
+    ASSERT_TRUE(is_revoked(serial));
+    Json crl = secret("blue", "c-crl");
+    crl.merge_patch(Json::parse(damage));
+    world_.kube.put(resources::secrets, crl);
+    reconcile();
+  }
+  EXPECT_TRUE(is_revoked(serial));
+}
+
+TEST_F(ClientReconcilerTest, NoCertificateIsIssuedThatCouldNotBeRevoked) {
+  const Json foreign = world_.kube.put(resources::secrets,
+                                       {{"metadata", {{"namespace", "blue"}, {"name", "c-crl"}}}});
+  ask_full("blue", "shop");
+  EXPECT_TRUE(has(look_at("blue", "shop").message, "c-crl is not the cluster's revocation list"));
+  EXPECT_TRUE(secret("blue", "shop").is_null());
+  EXPECT_EQ(secret("blue", "c-crl"), foreign);
+  world_.kube.erase(resources::secrets, {"blue", "c-crl"});
+  EXPECT_TRUE(look_at("blue", "shop").ready);
 }
 
 TEST_F(ClientReconcilerTest, AnotherNamespaceNeedsTheClustersConsent) {
@@ -398,6 +476,7 @@ TEST_F(ClientReconcilerTest, OfTwoClientsThatNameOneSecretTheFirstKeepsIt) {
 TEST_F(ClientReconcilerTest, RestsWithoutClientsAndWritesNothingWithoutTheLease) {
   reconcile();
   EXPECT_EQ(result_.again, Duration());
+  world_.kube.forget_calls();
   ask_full("blue", "shop");
   world_.leads = false;
   reconcile();

@@ -52,6 +52,25 @@ class DataKeeperTest : public testing::Test {
   const Json deletes_ = {{"storage", {{"whenDeleted", "Delete"}}}};
 };
 
+TEST_F(DataKeeperTest, ALogClaimWithoutItsDataClaimStartsNoEmptyCluster) {
+  world_.kube.erase(resources::aspen_clusters, world_.key);
+  world_.kube.erase(resources::stateful_sets, world_.key);
+  world_.kube.erase(resources::pods, {"blue", "c-0"});
+  world_.kube.erase(resources::claims, {"blue", "data-c-0"});
+  for (const ApiResource* kind :
+       {&resources::secrets, &resources::services, &resources::config_maps}) {
+    for (const Json& each : world_.kube.all(*kind)) world_.kube.erase(*kind, namespaced_name(each));
+  }
+  world_.ask_for(1, {{"storage", {{"log", {{"size", "1Gi"}}}}}});
+  passes();
+  EXPECT_EQ(world_.condition("Degraded").reason, "DataLost");
+  EXPECT_TRUE(has(world_.condition("Degraded").message, "log-c-0"));
+  EXPECT_EQ(world_.cluster().status.cluster_id, "");
+  world_.kube.erase(resources::claims, {"blue", "log-c-0"});
+  passes();
+  EXPECT_NE(world_.cluster().status.cluster_id, "");
+}
+
 TEST_F(DataKeeperTest, DataGoesWithTheClusterOnlyOnRequest) {
   passes();
   EXPECT_EQ(owned(), 0);

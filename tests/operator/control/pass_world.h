@@ -88,6 +88,9 @@ class TextAuthority final : public CertificateAuthority {
                             {"issuer", authority.key}}),
                    key};
   }
+  Result<std::string> revoke(const KeyPair&, const RevokedSerials& revoked, std::int64_t) override {
+    return line_of(revoked);
+  }
   Result<CertificateFacts> inspect(const std::string& pem) override {
     const auto read = parse_json(first(pem));
     if (!read || !read->is_object()) return fail(Code::corrupt, "no certificate");
@@ -95,6 +98,8 @@ class TextAuthority final : public CertificateAuthority {
     facts.common_name = text_field(*read, {"cn"});
     facts.not_before = time_in(*read, "from");
     facts.not_after = time_in(*read, "to");
+    facts.serial = "<" + text_field(*read, {"key"}) + ">";
+    facts.issuer = text_field(*read, {"issuer"});
     facts.dns_names = names_in(*read, "dns");
     facts.ip_addresses = names_in(*read, "ip");
     if (is_true(*read, {"server"})) facts.usage = CertificateUsage::server_and_client;

@@ -45,6 +45,10 @@ def live(world, replicas):
 
     restore_with_auth(world)
     world.operator.start()
+    world.make(NAME, replicas, tls={"mode": "Disabled"})
+    wait("tls.mode is named", lambda: "tls.mode" in world.condition(NAME, "Degraded")["message"])
+    world.objects.delete("aspenclusters", SPACE, NAME)
+    wait("the pods are gone", lambda: not world.uids())
     world.make(NAME, replicas)
     wait("spec.auth is named", lambda: "spec.auth" in world.condition(NAME, "Degraded")["message"])
     world.patch(NAME, auth=AUTH)

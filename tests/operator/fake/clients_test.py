@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """An AspenClient and a cluster of release 0.5.0 under today's operator: the client keeps its access
-across a CA rotation, and the cluster its pod and its history. New ones get the safe defaults.
+across a CA rotation, and the cluster its pod and its history. New ones get the safe defaults,
+and the certificate of a deleted one is revoked.
 Exit status 77: ASPEN_RELEASED lacks that release."""
 import base64
 import os
 import pathlib
 import subprocess
+import tempfile
 
 import sandbox
 import releases
@@ -28,9 +30,9 @@ def status(world, name):
 def copy_certificate(world, name):
     """The flags of a client that keeps what the Secret holds now."""
     data = world.objects.get("secrets", SPACE, name)["data"]
-    flags = []
+    flags, folder = [], tempfile.mkdtemp(dir=world.folder)
     for flag, key in (("--cacert", "ca.crt"), ("--cert", "tls.crt"), ("--key", "tls.key")):
-        path = pathlib.Path(world.folder, f"{name}-{key}")
+        path = pathlib.Path(folder, key)
         path.write_bytes(base64.b64decode(data[key]))
         flags += [flag, str(path)]
     return flags
@@ -82,6 +84,37 @@ def create(world):
     wait("the access ends", lambda: "permission denied" in put("new", flags, "/any").stderr)
 
 
+def revoke(world):
+    """Without authentication, only the revocation list can end a client's access."""
+    def new_certificate(name):
+        apply_client(world, name, cluster="open", fullAccess=True)
+        wait("the client is ready", lambda: status(world, name).get("ready"))
+        return copy_certificate(world, name)
+
+    def works(flags):
+        return put("open", ["--timeout=1s", *flags], "/any").returncode == 0
+
+    world.make("open", 1)
+    world.wait_ready("open", 1)
+    stays, leaked, absent = map(new_certificate, ("stays", "leaked", "absent"))
+    wait("all certificates work", lambda: all(map(works, (stays, leaked, absent))))
+    world.objects.delete("aspenclients", SPACE, "leaked")
+    successor = new_certificate("leaked")
+    wait("the deleted client is refused", lambda: not works(leaked))
+    check(works(stays) and works(successor), "another client is refused")
+    world.objects.delete("aspenclusters", SPACE, "open")
+    wait("the pod is gone", lambda: "open-0" not in world.uids())
+    listed = world.objects.get("secrets", SPACE, "open-crl")["data"]
+    world.objects.delete("aspenclients", SPACE, "absent")
+    wait("the list follows without a cluster",
+         lambda: world.objects.get("secrets", SPACE, "open-crl")["data"] != listed)
+    world.operator.kill()
+    world.make("open", 1)
+    world.operator.start()
+    wait("the cluster is back", lambda: works(stays))
+    check(not works(absent) and not works(leaked), "a deleted client is admitted again")
+
+
 def main():
     skip_without(releases.missing(RELEASE, PROGRAMS))
     with World(sandbox.enter()) as world:
@@ -91,6 +124,7 @@ def main():
         IMAGES[f"aspen/node:{VERSION}"] = released
         upgrade(world, released)
         create(world)
+        revoke(world)
 
 
 if __name__ == "__main__":

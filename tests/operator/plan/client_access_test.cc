@@ -1,6 +1,6 @@
 // Random sequences of applying and deleting a cluster and its clients, all with default fields. The
 // volumes and the CA outlive the cluster, the volumes may be deleted then, and every certificate is
-// copied and kept.
+// copied and kept. Members of 0.5.0 read no revocation list, and know a client only by its name.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -13,6 +13,7 @@
 #include "node/auth/rights.h"
 #include "node/base/prng.h"
 #include "operator/plan/access.h"
+#include "operator/plan/certificate_index.h"
 #include "operator/plan/credentials.h"
 #include "operator/plan/enforcement.h"
 #include "operator/plan/plan.h"
@@ -27,7 +28,8 @@ enum class AccessBug : std::uint8_t {
   issues_without_auth,
   withdraws_only_with_auth,
   reuses_any_ca,
-  reuses_ca_with_auth
+  reuses_ca_with_auth,
+  revokes_nothing
 };
 
 class AccessWorld {
@@ -39,7 +41,7 @@ class AccessWorld {
     for (int i = 0; i < 60; ++i) {
       act();
       if (!starts()) continue;
-      if (!at_start_.empty()) return at_start_;
+      if (!early_.empty()) return early_;
       if (random_.chance(1, 2)) continue;
       observe();
       reconcile(/*interrupted=*/false);
@@ -61,6 +63,8 @@ class AccessWorld {
       const std::string user = client_common_name(any_client());
       clients_.erase(user);
       secrets_.erase(user);
+      revoke();
+      if (reads_list_ && certificate_works(user)) early_ = user + " was deleted, and is admitted";
     } else if (starts()) {
       choice == 8 ? observe() : reconcile(/*interrupted=*/true);
     }
@@ -75,7 +79,8 @@ class AccessWorld {
         return false;
       }
       has_volumes_ = true;
-      at_start_ = violation();  // members serve clients before the first reconcile of roles
+      // Members serve clients before the first reconcile of roles.
+      if (early_.empty()) early_ = violation();
     }
     ca_limits_ = ca_limits_ || limits_certificates(*cluster_);
     return true;
@@ -125,6 +130,7 @@ class AccessWorld {
 
   void apply_client() {
     api::Client client = any_client();
+    client.uid = std::to_string(++uids_);
     api::Client& stored = clients_.try_emplace(client_common_name(client), client).first->second;
     stored.access.clear();
     for (const char* prefix : {"", "/blue/", "/red/", "/red/shop/"}) {
@@ -163,8 +169,32 @@ class AccessWorld {
                           (client.access.empty() || held);
       if (!plan.issue && !by_bug) continue;
       secrets_.insert(user);
-      certificates_.insert(user);
+      certificates_[client.uid] = user;
+      index_.record(client, {client.uid, "ca", 1});
     }
+    revoke();
+  }
+
+  // It needs no cluster.
+  void revoke() {
+    std::vector<api::Client> allowed;
+    for (const auto& [user, client] : clients_) {
+      if (!cluster_ || is_open_to(*cluster_, client.space)) allowed.push_back(client);
+    }
+    EXPECT_EQ(index_.update(
+                  allowed, [](const std::string&) { return true; }, 0),
+              0U);
+  }
+
+  [[nodiscard]] bool is_refused(const std::string& serial) const {
+    return reads_list_ && bug_ != AccessBug::revokes_nothing &&
+           std::ranges::count(index_.revoked()["ca"], serial) > 0;
+  }
+
+  [[nodiscard]] bool certificate_works(const std::string& user) const {
+    return std::ranges::any_of(certificates_, [&](const auto& each) {
+      return each.second == user && !is_refused(each.first);
+    });
   }
 
   [[nodiscard]] bool asks_for(const std::string& user, auth::Mode mode,
@@ -178,14 +208,16 @@ class AccessWorld {
   }
 
   std::string violation() {
-    for (const std::string& user : certificates_) {
+    for (const auto& [uid, user] : certificates_) {
       const auth::Caller caller{false, user};
       const auto rights = auth::Rights::of(policy_, &caller);
-      withdrawn += clients_.contains(user) ? 0 : 1;
+      const bool exists = clients_.contains(user) && (!reads_list_ || clients_.at(user).uid == uid);
+      withdrawn += exists ? 0 : 1;
+      if (is_refused(uid)) continue;
       for (const auth::Mode mode : {auth::Mode::read, auth::Mode::write}) {
         for (const char* key : {"/blue/a", "/red/a", "/red/shop/a", "other"}) {
           if (!rights || !rights->covers(mode, {key, {}})) continue;
-          if (!clients_.contains(user)) return user + " was deleted, and can use " + key;
+          if (!exists) return user + " was deleted, and can use " + key;
           if (!asks_for(user, mode, key)) return user + " has more than it asks for: " + key;
           ++granted;
         }
@@ -199,11 +231,15 @@ class AccessWorld {
   std::optional<api::Cluster> cluster_;
   bool has_volumes_ = false;
   bool ca_limits_ = false;
-  std::string at_start_;                        // the violation when the last empty cluster started
+  const bool reads_list_ = random_.chance(1, 2);
+  std::string early_;  // a violation before the roles were reconciled
+  std::uint64_t uids_ = 0;
+  CertificateIndex index_;
   auth::Policy policy_;                         // on the volumes
   std::map<std::string, api::Client> clients_;  // by common name, as the next two
   std::set<std::string> secrets_;
-  std::set<std::string> certificates_;  // all that the CA ever issued
+  std::map<std::string, std::string>
+      certificates_;  // all that were issued: names by the holder's uid
 };
 
 TEST(ClientAccess, NeverExceedsTheRequestNorOutlivesTheClient) {
@@ -222,8 +258,9 @@ TEST(ClientAccess, NeverExceedsTheRequestNorOutlivesTheClient) {
 }
 
 TEST(ClientAccess, TheInvariantCatchesEachKnownBug) {
-  for (const auto bug : {AccessBug::issues_without_auth, AccessBug::withdraws_only_with_auth,
-                         AccessBug::reuses_any_ca, AccessBug::reuses_ca_with_auth}) {
+  for (const auto bug :
+       {AccessBug::issues_without_auth, AccessBug::withdraws_only_with_auth,
+        AccessBug::reuses_any_ca, AccessBug::reuses_ca_with_auth, AccessBug::revokes_nothing}) {
     std::string found;
     std::uint64_t seed = 0;
     while (seed < 500 && found.find("was deleted") == std::string::npos)

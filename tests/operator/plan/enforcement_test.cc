@@ -44,6 +44,13 @@ TEST(Enforcement, MembersThatDenyAccessRestartOneAtATimeWithSpecAuth) {
   EXPECT_EQ(subject_of(sample.decide().step), "c-2") << "the volume would go with the pod";
 }
 
+TEST(Enforcement, DataWithAuthenticationNeedsTls) {
+  Sample sample = Sample::healthy(1);
+  sample.facts.cluster.spec.tls = api::TlsMode::disabled;
+  (sample.facts.reports[0] = {}).denied = true;
+  EXPECT_NE(condition(sample.decide(), "Degraded").message.find("tls.mode"), std::string::npos);
+}
+
 TEST(Enforcement, ARestoredMemberDoesNotWaitForBlankPods) {
   Sample sample = Sample::unformed(3);
   sample.facts.cluster.status = {};

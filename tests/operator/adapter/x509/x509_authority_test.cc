@@ -7,10 +7,12 @@
 #include <fstream>
 
 #include "node/base/assert.h"
+#include "node/base/limits.h"
 #include "node/net/tls/certificate_check.h"
 #include "node/net/tls/pem.h"
 #include "node/net/tls/tls_context.h"
 #include "node/net/tls/tls_stream.h"
+#include "operator/plan/certificate_index.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::adapter::x509 {
@@ -53,6 +55,33 @@ class Authority : public testing::Test {
   X509Authority x509;
   KeyPair ca;
 };
+
+TEST_F(Authority, RevokesItsOwnCertificatesAndThoseOfAFormerCa) {
+  const KeyPair former = x509.make_authority("former", now - 60, now + day).value();
+  const std::string valid = x509.issue(ca, client())->certificate;
+  const std::string own = x509.issue(ca, client())->certificate;
+  const std::string old = x509.issue(former, client())->certificate;
+  RevokedSerials revoked{{"not a name", {"01"}}};
+  for (const std::string& pem : {own, old})
+    revoked[x509.inspect(pem)->issuer] = {"", "xyz", x509.inspect(pem)->serial};
+  const auto lists = net::tls::parse_crls(x509.revoke(ca, revoked, now).value());
+  const auto is_listed = [&lists](const std::string& pem) {
+    const net::tls::Chain chain = net::tls::parse_chain(pem);
+    return std::ranges::any_of(lists, [&chain](const net::tls::CrlPtr& list) {
+      return ::X509_CRL_get0_by_cert(list.get(), nullptr, chain.front().get()) == 1;
+    });
+  };
+  EXPECT_TRUE(is_listed(own) && is_listed(old));
+  EXPECT_FALSE(is_listed(valid));
+  EXPECT_EQ(net::tls::parse_crls(x509.revoke(ca, {}, now).value()).size(), 1U);
+  EXPECT_FALSE(x509.revoke({ca.certificate, former.key}, {}, now).has_value());
+}
+
+TEST_F(Authority, TheLongestRevocationListFitsTheLimitOfANode) {
+  const CertificateFacts leaf = x509.inspect(x509.issue(ca, client())->certificate).value();
+  const RevokedSerials revoked{{leaf.issuer, std::vector(plan::revoked_max, leaf.serial)}};
+  EXPECT_LT(x509.revoke(ca, revoked, now).value().size(), limits::certificate_file_bytes_max);
+}
 
 TEST_F(Authority, IssuesWhatWasAskedFor) {
   const auto issued = x509.issue(ca, node());

@@ -1,0 +1,58 @@
+// The certificates that AspenClients have been given, and which of them are revoked. A certificate
+// belongs to one resource, by its uid. It is revoked while that resource may not use the cluster,
+// so neither a new AspenClient of the same name nor a cluster without authentication admits it.
+//
+// A revocation follows the facts in both directions: a cache that lags cannot make it permanent.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "operator/api/client.h"
+#include "operator/plan/access.h"
+
+namespace aspen::plan {
+
+// Their list fits a node's limit for a certificate file, and their entries half of a Secret.
+inline constexpr std::size_t revoked_max = 4000;
+
+struct IssuedCertificate {
+  std::string serial;
+  std::string issuer;
+  std::int64_t not_after = 0;  // Unix seconds
+};
+
+class CertificateIndex {
+ public:
+  // Adds what to_text() wrote, which overrides what is known. Malformed parts are ignored.
+  void merge(const std::string& text);
+  [[nodiscard]] std::string to_text() const;
+
+  // The certificate is this client's, also if it was another's: a restored AspenClient has a new
+  // uid, and adopts its Secret.
+  void record(const api::Client& client, const IssuedCertificate& certificate);
+  // Revokes the certificates of all but `allowed`, in the namespaces whose clients are known.
+  // Forgets expired ones and, beyond revoked_max, the revoked ones that expire first. Returns how
+  // many of those.
+  [[nodiscard]] std::size_t update(const std::vector<api::Client>& allowed,
+                                   const NamespaceFilter& known, std::int64_t now);
+
+  // Serial numbers by issuer.
+  [[nodiscard]] std::map<std::string, std::vector<std::string>> revoked() const;
+
+ private:
+  struct Entry {
+    std::string issuer;
+    std::string holder;  // NAMESPACE/UID
+    std::int64_t not_after = 0;
+    bool revoked = false;
+  };
+  void merge_holders(const api::Json& holders, Entry entry);
+
+  std::map<std::string, Entry> entries_;  // by serial number, which is random
+};
+
+}  // namespace aspen::plan
