@@ -14,6 +14,7 @@
 #include "operator/plan/address_ranges.h"
 #include "operator/plan/compaction.h"
 #include "operator/plan/ownership.h"
+#include "operator/plan/release.h"
 #include "operator/plan/volume_change.h"
 
 namespace aspen::control {
@@ -131,7 +132,8 @@ StepResult<> Pass::write_objects() {
   }
   facts_.cluster.spec.replicas = plan::replicas_needed(facts_);
   const bool held = facts_.cluster.spec.paused || misfit || !facts_.foreign.empty() ||
-                    !plan::ca_conflict(facts_).empty();
+                    !plan::ca_conflict(facts_).empty() ||
+                    !plan::unsupported_version(facts_.cluster.spec).empty();
   done = settle(held ? workload_.reset_eviction_policy() : workload_.write(), end) && done;
   if (done) context_.record.children.forget();
   return end;

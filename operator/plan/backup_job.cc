@@ -68,13 +68,6 @@ std::string endpoints_of(const api::Cluster& cluster) {
   return endpoints;
 }
 
-// Jobs run spec.image if it is set. Before 0.4.0, aspenctl takes over a location unasked.
-bool may_run_old_aspenctl(const api::Cluster& cluster) {
-  const std::string& version = cluster.status.version;
-  return !cluster.spec.image.empty() &&
-         (version.empty() || version.starts_with("0.1.") || version.starts_with("0.3."));
-}
-
 }  // namespace
 
 void give_access(const api::BackupPlace& place, Json& pod) {
@@ -101,14 +94,6 @@ bool takes_over_backups(const api::Cluster& cluster) {
   ASPEN_ASSERT(cluster.spec.backup.has_value());
   const std::string& id = cluster.spec.backup->take_over;
   return !id.empty() && id == cluster.status.cluster_id;
-}
-
-bool applies_retention(const api::Cluster& cluster) {
-  const api::Spec& spec = cluster.spec;
-  ASPEN_ASSERT(spec.backup.has_value());
-  if (!spec.restore || takes_over_backups(cluster) || !may_run_old_aspenctl(cluster)) return true;
-  return spec.restore->from.claim != spec.backup->to.claim ||
-         place_of(cluster, spec.restore->from) != place_of(cluster, spec.backup->to);
 }
 
 std::string in_field_names(std::string message, Reason reason, const std::string& location) {
@@ -151,17 +136,14 @@ Json backup_job(const api::Cluster& cluster, const api::Backup& backup, const De
   work.arguments = connection_to(cluster, endpoints_of(cluster));
   work.arguments.insert(work.arguments.end(),
                         {"backup", "create", place_of(cluster, place), "--report", report_file});
-  if (!elsewhere && takes_over_backups(cluster) && !may_run_old_aspenctl(cluster)) {
+  if (!elsewhere && takes_over_backups(cluster)) {
     work.arguments.insert(work.arguments.end(), {"--take-over", cluster.status.cluster_id});
   }
-  const bool prunes = !elsewhere && applies_retention(cluster);
-  if (prunes) {
-    work.arguments.insert(work.arguments.end(),
-                          {"--keep", std::to_string(cluster.spec.backup->keep)});
-  }
-  // The aspenctl of an older spec.image does not know this flag.
-  if (const std::int64_t age = prunes ? cluster.spec.backup->keep_for_seconds : 0; age != 0) {
-    work.arguments.insert(work.arguments.end(), {"--keep-for", std::to_string(age) + "s"});
+  if (!elsewhere) {
+    const api::BackupWish& wish = *cluster.spec.backup;
+    work.arguments.insert(work.arguments.end(), {"--keep", std::to_string(wish.keep)});
+    if (const std::int64_t age = wish.keep_for_seconds; age != 0)
+      work.arguments.insert(work.arguments.end(), {"--keep-for", std::to_string(age) + "s"});
   }
   Json pod = client_pod(cluster, work, defaults);
   give_access(place, pod);

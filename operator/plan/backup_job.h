@@ -24,10 +24,8 @@ inline constexpr const char* recovery_job_stage = "Recovering";
 // Adds the volumes, Secrets and variables for that location to a client pod.
 void give_access(const api::BackupPlace& place, api::Json& pod);
 
-// Whether spec.backup.takeOver names this cluster. Precondition of both: spec.backup.
+// Whether spec.backup.takeOver names this cluster. Precondition: spec.backup.
 [[nodiscard]] bool takes_over_backups(const api::Cluster& cluster);
-// False if the cluster's aspenctl would delete the backups that the cluster was restored from.
-[[nodiscard]] bool applies_retention(const api::Cluster& cluster);
 
 // An error of aspenctl in the resource's field names. `location` is the field of the location that
 // it worked on, such as spec.backup.to.

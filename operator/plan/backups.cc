@@ -7,6 +7,7 @@
 
 #include "node/base/assert.h"
 #include "operator/plan/backup_job.h"
+#include "operator/plan/release.h"
 #include "operator/plan/schedule.h"
 #include "operator/plan/standby.h"
 
@@ -243,6 +244,8 @@ class Planner {
             "spec.to is missing, and AspenCluster " + facts_.cluster.name + " has no spec.backup";
       } else if (!serves()) {
         status.message = "the cluster is unavailable or paused";
+      } else if (std::string why = unsupported_image(facts_.cluster); !why.empty()) {
+        status.message = std::move(why);  // the Job would run that image's aspenctl
       } else if (running_) {
         status.message = "another backup of the cluster is running";
       } else if (same != stuck_.end()) {
@@ -330,9 +333,8 @@ class Planner {
     if (!spec().backup) return;
     std::vector<Backup*> ended;
     for (Backup& backup : backups_) {
-      const bool expires =
-          backup.status.phase == BackupPhase::failed ||
-          (is_own(backup) ? applies_retention(facts_.cluster) : takes_over_backups(facts_.cluster));
+      const bool expires = backup.status.phase == BackupPhase::failed || is_own(backup) ||
+                           takes_over_backups(facts_.cluster);
       if (backup.finished() && !backup.to && expires) ended.push_back(&backup);
     }
     std::ranges::stable_sort(ended, std::greater<>(),

@@ -4,6 +4,7 @@
 #include "node/base/assert.h"
 #include "node/base/ids.h"
 #include "operator/plan/ownership.h"
+#include "operator/plan/release.h"
 #include "operator/plan/rules.h"
 
 namespace aspen::plan {
@@ -238,6 +239,8 @@ Ruling forbid(const View& view) {
     decision.again_seconds = 60;
     return decision;
   }
+  if (std::string why = unsupported_version(view.spec()); !why.empty())
+    return stop("VersionUnsupported", std::move(why));
   if (std::string why = layout_conflict(facts); !why.empty())
     return stop("VolumesExist", std::move(why));
   if (std::string why = ca_conflict(facts); !why.empty())

@@ -1,6 +1,5 @@
 #include "operator/plan/release.h"
 
-#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <cstdlib>
@@ -10,6 +9,11 @@
 namespace aspen::plan {
 
 namespace {
+
+constexpr const char* oldest_release = "0.5.0";
+constexpr const char* upgrade_step =
+    ", the oldest release that this operator manages. Members of 0.4 can roll to 0.5.0 now; "
+    "upgrade older ones with the operator of 0.5.0";
 
 struct Release {
   std::int64_t major = 0;
@@ -23,9 +27,6 @@ std::optional<Release> release_of(const std::string& version) {
   if (major.ec != std::errc() || major.ptr == end || *major.ptr != '.') return std::nullopt;
   const auto minor = std::from_chars(major.ptr + 1, end, release.minor);
   if (minor.ec != std::errc() || release.major < 0 || release.minor < 0) return std::nullopt;
-  // The programs, images and resources of release 0.2.0 all say 0.1.0, so 0.1 counts as 0.2.
-  // Release 0.1.0 itself rolls to 0.3 and back as well (tests/released).
-  if (release.major == 0) release.minor = std::max<std::int64_t>(release.minor, 2);
   return release;
 }
 
@@ -36,6 +37,17 @@ bool is_before(const std::string& version, const std::string& release) {
   const auto last = release_of(release);
   return first && last &&
          std::pair(first->major, first->minor) < std::pair(last->major, last->minor);
+}
+
+std::string unsupported_version(const api::Spec& spec) {
+  if (!spec.image.empty() || !is_before(spec.version, oldest_release)) return {};
+  return "spec.version " + spec.version + " is older than " + oldest_release + upgrade_step;
+}
+
+std::string unsupported_image(const api::Cluster& cluster) {
+  const std::string& version = cluster.status.version;
+  if (cluster.spec.image.empty() || !is_before(version, oldest_release)) return {};
+  return "spec.image runs " + version + ", which is older than " + oldest_release + upgrade_step;
 }
 
 std::string release_between(const std::string& from, const std::string& to) {

@@ -2,12 +2,18 @@
 // it rolls from one to the other.
 #pragma once
 
-#include <optional>
 #include <string>
+
+#include "operator/api/aspen_cluster.h"
 
 namespace aspen::plan {
 
-// What has to be rolled to between `from` and `to`, such as "0.3"; empty: nothing. Also of versions
+// Why the operator does not manage the release of spec.version, or the one that spec.image has
+// turned out to be, with the upgrade step; empty: it does.
+[[nodiscard]] std::string unsupported_version(const api::Spec& spec);
+[[nodiscard]] std::string unsupported_image(const api::Cluster& cluster);
+
+// What has to be rolled to between `from` and `to`, such as "0.6"; empty: nothing. Also of versions
 // that are none, such as that of a build of one's own.
 [[nodiscard]] std::string release_between(const std::string& from, const std::string& to);
 

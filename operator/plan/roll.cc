@@ -104,6 +104,17 @@ std::string missing_step(const View& view) {
   return {};
 }
 
+// Only once no pod is left to restart, so that another image can be rolled out.
+Ruling refuse_image(const View& view) {
+  const std::string& version = view.leader()->version;
+  Decision decision;
+  decision.message = unsupported_image(view.cluster());
+  if (decision.message.empty() || version != view.cluster().status.version) return std::nullopt;
+  decision.trouble = "VersionUnsupported";
+  decision.again_seconds = 30;
+  return decision;
+}
+
 }  // namespace
 
 Ruling roll(const View& view) {
@@ -115,7 +126,7 @@ Ruling roll(const View& view) {
   }
   if (Ruling wait = await_template(view)) return wait;
   const int ordinal = candidate(view);
-  if (ordinal < 0) return std::nullopt;
+  if (ordinal < 0) return refuse_image(view);
   if (Ruling wait = await_pods(view)) return wait;
   const Pod& pod = *view.pod(ordinal);
   const api::ReportedMember* const member = view.member_of(ordinal);

@@ -29,7 +29,7 @@ std::vector<std::string> seeds() {
   return {
       R"({"metadata":{"name":"c","namespace":"n","uid":"u","generation":4,"labels":{"a":"b"},)"
       R"("annotations":{"aspen.io/paused":"true","aspen.io/renew-ca":"1"}},"spec":{"replicas":5,)"
-      R"("version":"0.1.0","storage":{"size":"1.5Gi","className":"fast","retention":"Retain"},)"
+      R"("version":"0.5.0","storage":{"size":"1.5Gi","className":"fast","retention":"Retain"},)"
       R"("tls":{"mode":"Disabled"},"settings":{"logLevel":"info","memoryLimit":"1GiB"},)"
       R"("placement":{"antiAffinity":"Required","nodeSelector":{"a":"b"},"tolerations":[{}]},)"
       R"("resources":{"limits":{"cpu":1}},"paused":false}})",

@@ -25,7 +25,7 @@ constexpr const char* some_time = "2027-01-15T07:00:00Z";  // an hour before the
 // What any cluster may ask for.
 Json common_wishes() {
   return Json::parse(R"({
-    "version": "0.1.0", "peerTransport": "tcp", "clusterDomain": "cluster.local",
+    "version": "0.5.0", "peerTransport": "tcp", "clusterDomain": "cluster.local",
     "storage": {"size": "1Gi", "className": "fast", "retention": "Delete",
                 "autoGrow": {"limit": "8Gi"}},
     "resources": {"limits": {"cpu": 1, "memory": "1Gi"}, "requests": {"cpu": "500m"}},
@@ -194,7 +194,7 @@ std::vector<Scene> make_scenes() {
       Stage(3, none).form().scene(kinds::pods),
       Stage(3, none).form().lose(1).work().scene(kinds::pods),
       Stage(3, none).form().ask({{"replicas", 1}}).work().scene(kinds::pods),
-      Stage(1, none).form().ask({{"replicas", 3}, {"version", "0.2.0"}}).work().scene(kinds::pods),
+      Stage(1, none).form().ask({{"replicas", 3}, {"version", "0.5.1"}}).work().scene(kinds::pods),
       Stage(1, none).form().ask({{"hibernated", true}}).work().scene(kinds::pods),
       backed_up(),
       Stage(1, {{"bootstrap", {{"backup", restore}}}})

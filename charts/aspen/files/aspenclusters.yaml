@@ -231,23 +231,6 @@ spec:
                 - rule: "!has(self.auth) || !has(self.tls) || self.tls.mode != 'Disabled'"
                   message: auth needs tls.mode Managed
                   fieldPath: .auth
-                - rule: "!has(self.auth) || !has(self.version) || !self.version.matches('^v?0[.][01][.]')"
-                  message: auth needs version 0.3.0 or later
-                  fieldPath: .auth
-                - rule: >-
-                    !has(self.settings) || !has(self.version) || !self.version.matches('^v?0[.][0-3][.]') ||
-                    !(has(self.settings.logKeys) || has(self.settings.prefixMetrics) ||
-                    has(self.settings.tracingEndpoint))
-                  message: logKeys, prefixMetrics and tracingEndpoint need version 0.4.0 or later
-                  fieldPath: .settings
-                - rule: >-
-                    !has(self.settings) || !has(self.settings.auditLog) || !has(self.version) ||
-                    !self.version.matches('^v?0[.][0-2][.]')
-                  message: auditLog needs version 0.3.0 or later
-                  fieldPath: .settings
-                - rule: "!has(self.standby) || !has(self.version) || !self.version.matches('^v?0[.][0-3][.]')"
-                  message: standby needs version 0.4.0 or later
-                  fieldPath: .standby
                 - rule: >-
                     !has(self.tls) || self.tls.mode != 'Disabled' ||
                     !((has(oldSelf.peerTransport) ? oldSelf.peerTransport : 'tcp') + ' ' +
@@ -295,23 +278,23 @@ spec:
                   maxLength: 64
                   default: 0.6.0
                   description: >-
-                    The Aspen version that the members run, used as the image tag. Changing it starts a
-                    rolling upgrade, with the leader last. The default is the version of the installed CRD.
+                    The Aspen version that the members run, used as the image tag: 0.5.0 or newer. Changing it
+                    starts a rolling upgrade, with the leader last. The default is the version of the installed CRD.
                     Set this field in your manifest, because kubectl replace resets an omitted version to that
                     default.
                   x-kubernetes-validations:
                     - rule: >-
                         self.matches('^(0|[1-9][0-9]*)[.](0|[1-9][0-9]*)[.](0|[1-9][0-9]*)(-[0-9A-Za-z]+([.-][0-9A-Za-z]+)*)?$')
                       message: >-
-                        must be a semantic version without a leading v or build metadata, such as 0.4.0 or
-                        0.4.0-rc.1
+                        must be a semantic version without a leading v or build metadata, such as 0.6.0 or
+                        0.6.0-rc.1
                 image:  # pod-permission
                   type: string
                   minLength: 1
                   maxLength: 512
                   description: >-
                     Full image reference for the members, with a tag or digest, such as
-                    registry.example/aspen/node:0.4.0. Overrides version. Defaults to the chart's
+                    registry.example/aspen/node:0.6.0. Overrides version. Defaults to the chart's
                     nodeImage.repository with version as the tag. Changing it starts a rolling upgrade.
                   x-kubernetes-validations:
                     - rule: >-
@@ -319,7 +302,7 @@ spec:
                         && (self.contains('@') || self.matches(':[^/]+$'))
                       message: >-
                         must be an image reference with a tag or a sha256 digest, such as
-                        registry.example/aspen/node:0.4.0
+                        registry.example/aspen/node:0.6.0
                 storage:
                   type: object
                   default: {}
@@ -748,7 +731,7 @@ spec:
                       maxLength: 16
                       description: >-
                         Bytes per second at which a member sends snapshots to new or lagging members, from
-                        1MiB to 1024GiB. Defaults to 64MiB. Nodes of release 0.2.0 do not start with it.
+                        1MiB to 1024GiB. Defaults to 64MiB.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&

@@ -77,7 +77,7 @@ class Operator {
                     Controller::Options{std::move(namespaces),
                                         {"system", "aspen-operator"},
                                         name,
-                                        {"aspen/node", "0.1.0"}}) {}
+                                        {"aspen/node", "0.5.0"}}) {}
   Controller* operator->() { return &controller_; }
   // But the lease.
   [[nodiscard]] int writes() const { return transport_.writes; }

@@ -74,7 +74,7 @@ TEST_F(DefaultCompactionTest, AnExistingClusterKeepsItsPodsAndItsHistory) {
   const Json before = pods();
   EXPECT_EQ(setting(), "");
   EXPECT_EQ(pods(), before);
-  world_.ask_for(1, {{"storage", {{"retention", "Retain"}}}, {"version", "0.2.0"}});
+  world_.ask_for(1, {{"storage", {{"retention", "Retain"}}}, {"version", "0.5.1"}});
   EXPECT_EQ(setting(), "");
   EXPECT_NE(pods(), before);
   delete_and_apply_again();

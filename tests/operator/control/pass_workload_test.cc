@@ -139,9 +139,9 @@ TEST_F(WorkloadTest, ANewerOperatorRestartsNoPod) {
   exchange_operator();
   for (int i = 0; i < 3; ++i) static_cast<void>(world_.pass());
   EXPECT_EQ(workload()["spec"]["template"], before);
-  world_.ask_for(3, {{"version", "0.2.0"}});
+  world_.ask_for(3, {{"version", "0.5.1"}});
   static_cast<void>(world_.pass());
-  EXPECT_EQ(workload()["spec"]["template"]["spec"]["containers"][0]["image"], "other/node:0.2.0");
+  EXPECT_EQ(workload()["spec"]["template"]["spec"]["containers"][0]["image"], "other/node:0.5.1");
 }
 
 TEST_F(WorkloadTest, TheNextStatefulSetOfANewerOperatorHasTheSamePods) {

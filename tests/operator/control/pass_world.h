@@ -246,7 +246,7 @@ class ToldNodes final : public NodeControl {
 class PassWorld {
  public:
   // `lease`: the operator's, which it leaves on StatefulSets.
-  explicit PassWorld(std::string lease = {}) : defaults{"aspen/node", "0.1.0"} {
+  explicit PassWorld(std::string lease = {}) : defaults{"aspen/node", "0.5.0"} {
     defaults.lease = std::move(lease);
     begin_anew();
     caches.add_all();
@@ -423,7 +423,7 @@ class PassWorld {
     report.incarnation = incarnation(ordinal);
     report.leader = node_id(0);
     report.term = 1;
-    report.version = "0.1.0";
+    report.version = "0.5.0";
     return report;
   }
   void add_pod(int ordinal, const std::string& owner) {

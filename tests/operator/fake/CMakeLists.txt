@@ -17,10 +17,7 @@ aspen_python_test(operator_migration_test LABEL interop EXTENDED TIMEOUT 300
   NEEDS aspen-node aspenctl aspen-operator SCRIPT migration_test.py)
 aspen_python_test(operator_rest_test LABEL interop EXTENDED TIMEOUT 180
   NEEDS aspen-node aspenctl aspen-operator SCRIPT rest_test.py)
-# They mostly wait for rolling restarts, so each release is a test, and they run in parallel.
-foreach(release 794bb6d a351925 09a013e 135ce28 edc860c)
-  aspen_python_test(operator_upgrade_test_${release} LABEL interop EXTENDED TIMEOUT 600
-    NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT upgrade_test.py ${release})
-endforeach()
+aspen_python_test(operator_upgrade_test LABEL interop EXTENDED TIMEOUT 600
+  NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT upgrade_test.py)
 aspen_python_test(operator_released_pods_test LABEL interop EXTENDED
   NEEDS aspen-node aspenctl SCRIPT upgrade_test.py pods)

@@ -238,8 +238,8 @@ class Workloads:
     """All controllers, and Nodes n1.internal to n5.internal, whose labels say n1 to n5 as on many
     clouds. Begins with `with`."""
 
-    def __init__(self, objects, folder, hosts_file, domain=".internal"):
-        self.objects, self.folder, self.domain = objects, folder, domain
+    def __init__(self, objects, folder, hosts_file):
+        self.objects, self.folder, self.domain = objects, folder, ".internal"
         self.hosts = Hosts(hosts_file)
         self.stopped = threading.Event()
         self.frozen = False         # nothing is started
@@ -253,7 +253,7 @@ class Workloads:
         self._thread = threading.Thread(target=self._run, daemon=True)
         for name in self._nodes:
             labels = {"kubernetes.io/hostname": name}
-            objects.create("nodes", "", {"metadata": {"name": name + domain, "labels": labels},
+            objects.create("nodes", "", {"metadata": {"name": name + self.domain, "labels": labels},
                                          "spec": {},
                                          "status": {"conditions": [condition("Ready", True)]}})
 

@@ -135,11 +135,11 @@ users: [{{name: me, user: {{tokenFile: {self.token}}}}}]
 class World:
     """Begins with `with`; the operator is started by the test."""
 
-    def __init__(self, hosts_file, **workloads):
+    def __init__(self, hosts_file):
         self.folder = tempfile.mkdtemp(prefix="aspen-fake-")
         self.objects = Objects()
         self.server = ApiServer(self.objects)
-        self.workloads = Workloads(self.objects, self.folder, hosts_file, **workloads)
+        self.workloads = Workloads(self.objects, self.folder, hosts_file)
         self.operator = None
         self.writers = []
 

@@ -239,13 +239,16 @@ TEST_F(BackupsTest, TheBackupsOfAnAncestorStayUntilTheTakeoverNamesThisCluster) 
     EXPECT_EQ(passes("--take-over"), declared);
     EXPECT_EQ(steps<RemoveBackup>(plan()).size(), declared ? 1U : 0U);
   }
-  // With --keep, this aspenctl deletes the ancestor's backups.
-  cluster_.spec.image = "aspen/node:0.3.0";
+}
+
+// Its aspenctl would delete the backups of the cluster that this one was restored from.
+TEST_F(BackupsTest, NoJobRunsAnImageOfAnUnsupportedRelease) {
+  add("one", BackupPhase::pending);
+  cluster_.spec.image = "own/node:1";
   cluster_.status.version = "0.3.0";
-  cluster_.spec.restore = api::RestoreWish{cluster_.spec.backup->to, ""};
-  EXPECT_TRUE(passes("--keep") && !passes("--take-over"));
-  cluster_.spec.backup->take_over.clear();
-  EXPECT_FALSE(passes("--keep"));
+  EXPECT_TRUE(steps<StartJob>(plan()).empty());
+  cluster_.status.version = "0.5.0";
+  EXPECT_EQ(steps<StartJob>(plan()).size(), 1U);
 }
 
 // ---- the Jobs

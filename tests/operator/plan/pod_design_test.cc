@@ -62,7 +62,6 @@ PodDesign after(const Json& before, const Json& wish) {
   return design_pods(decode(resource(wish)), newer_operator, {&written});
 }
 
-// Goal: an upgrade of the operator restarts no pod of the release before.
 TEST(PodDesignTest, PodsOpenTheirPortsAndOnlyDisabledTlsWaivesThePeerCredential) {
   const auto variables = [](const Json& spec) {
     const PodDesign design = draw_pods(decode(resource(spec)), newer_operator);
@@ -77,6 +76,19 @@ TEST(PodDesignTest, PodsOpenTheirPortsAndOnlyDisabledTlsWaivesThePeerCredential)
             variables({{"version", "0.5.0"}}));
 }
 
+TEST(PodDesignTest, MembersWithTlsReadTheRevocationList) {
+  const auto reads_list = [](const Json& spec) {
+    const PodDesign design = draw_pods(decode(resource(spec)), newer_operator);
+    const bool configured = design.config.find("client-tls-crl") != std::string::npos;
+    EXPECT_EQ(design.pod.dump().find("c-crl") != std::string::npos, configured);
+    return configured;
+  };
+  EXPECT_TRUE(reads_list({{"version", "0.6.0"}}));
+  EXPECT_FALSE(reads_list({{"version", "0.5.0"}}));
+  EXPECT_FALSE(reads_list({{"version", "0.6.0"}, {"tls", {{"mode", "Disabled"}}}}));
+}
+
+// Goal: an upgrade of the operator restarts no pod of the release before.
 TEST(EachRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
   for (const Json& made : all_releases()) {
     const api::Cluster cluster = decode(made.at("cluster"));
@@ -99,30 +111,8 @@ TEST(EachRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
   }
 }
 
-// Goal: the resources of the first two releases say 0.1.0, and go straight to 0.3.0 and back.
-TEST(EachRelease, UpgradesToTheThirdInOneStepAndRollsBack) {
-  for (const Json& made : all_releases()) {
-    Json object = made.at("cluster");
-    if (object.at("spec").contains("image") || object["spec"]["version"] >= "0.3.0") continue;
-    ASSERT_EQ(object.at("spec").at("version"), "0.1.0");
-    Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
-    const auto image_for = [&](const char* version) {
-      object["spec"]["version"] = version;
-      const api::Cluster cluster = decode(object);
-      const PodDesign design = design_pods(cluster, newer_operator, {&workload});
-      workload = stateful_set(cluster, design);
-      return design.pod.at("spec").at("containers").at(0).at("image").get<std::string>();
-    };
-    EXPECT_EQ(image_for("0.1.0"), "registry.example/aspen/node:0.1.0");
-    EXPECT_EQ(image_for("0.4.0"), "registry.example/aspen/node:0.1.0");
-    EXPECT_EQ(image_for("0.3.0"), "other/node:0.3.0");
-    EXPECT_EQ(image_for("0.5.0"), "other/node:0.3.0");
-    EXPECT_EQ(image_for("0.1.0"), "other/node:0.1.0");
-  }
-}
-
-TEST(ThirdRelease, UpgradesToTheFourthAndNoFurther) {
-  const Json made = release_objects("third").front();
+TEST(FifthRelease, UpgradesToTheSixthAndNoFurther) {
+  const Json made = release_objects("fifth").front();
   const Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
   const auto image_for = [&](const char* version) {
     Json object = made.at("cluster");
@@ -130,8 +120,8 @@ TEST(ThirdRelease, UpgradesToTheFourthAndNoFurther) {
     return design_pods(decode(object), newer_operator, {&workload})
         .pod["spec"]["containers"][0]["image"];
   };
-  EXPECT_EQ(image_for("0.4.0"), "other/node:0.4.0");
-  EXPECT_EQ(image_for("0.5.0"), "registry.example/aspen/node:0.3.0");
+  EXPECT_EQ(image_for("0.6.0"), "other/node:0.6.0");
+  EXPECT_EQ(image_for("0.7.0"), "registry.example/aspen/node:0.5.0");
 }
 
 // Goal: what is new in the resource changes nothing for those who ask for nothing new.

@@ -57,23 +57,40 @@ TEST(Roll, ARefusalNamesTheReleaseBetween) {
   const auto run = [&sample](const char* version) {
     for (auto& [ordinal, report] : sample.facts.reports) report.version = version;
   };
-  // The programs of the releases 0.1.0 and 0.2.0 both report this.
-  run("0.1.0");
-  EXPECT_NE(refusal("0.4.0").find("c-0 runs 0.1.0"), std::string::npos);
-  EXPECT_NE(refusal("0.4.0").find("to 0.3.x before 0.4.0"), std::string::npos);
+  run("0.5.0");
+  EXPECT_NE(refusal("0.7.0").find("c-0 runs 0.5.0"), std::string::npos);
+  EXPECT_NE(refusal("0.7.0").find("to 0.6.x before 0.7.0"), std::string::npos);
   EXPECT_NE(refusal("2.0.0").find("to 1.0.x before 2.0.0"), std::string::npos);
-  EXPECT_NE(refusal("0.4294967297.0").find("to 0.3.x before"), std::string::npos);
-  for (const char* version : {"0.3.0", "0.3.7-rc.1", "0.2.0", "0.1.9", "1.0.0", "0.1.0"}) {
+  EXPECT_NE(refusal("0.4294967297.0").find("to 0.6.x before"), std::string::npos);
+  for (const char* version : {"0.6.0", "0.6.7-rc.1", "0.5.9", "1.0.0", "0.5.0"}) {
     EXPECT_EQ(refusal(version), "") << version;
   }
-  run("0.3.0");
-  EXPECT_EQ(refusal("0.1.0"), "") << "a rollback";
-  EXPECT_EQ(refusal("0.4.0"), "");
-  EXPECT_NE(refusal("0.5.0").find("to 0.4.x before 0.5.0"), std::string::npos);
-  run("0.4.1");
-  EXPECT_NE(refusal("0.1.0").find("to 0.3.x before 0.1.0"), std::string::npos);
+  run("0.6.0");
+  EXPECT_EQ(refusal("0.5.0"), "") << "a rollback";
+  run("0.7.1");
+  EXPECT_NE(refusal("0.5.0").find("to 0.6.x before 0.5.0"), std::string::npos);
   run("1.1.0");
   EXPECT_NE(refusal("1.3.0").find("to 1.2.x before 1.3.0"), std::string::npos);
+}
+
+TEST(Roll, AReleaseBeforeTheOldestIsRefusedAndCanBeLeft) {
+  Sample sample = Sample::healthy(3);
+  api::Cluster& cluster = sample.facts.cluster;
+  const auto refusal = [&sample] {
+    const Plan plan = sample.decide();
+    const api::Condition& degraded = condition(plan, "Degraded");
+    return degraded.reason == "VersionUnsupported" ? degraded.message : std::string();
+  };
+  for (auto& [ordinal, report] : sample.facts.reports) report.version = "0.4.0";
+  cluster.status.version = cluster.spec.version = "0.4.0";
+  EXPECT_TRUE(refusal().starts_with("spec.version 0.4.0 is older than 0.5.0"));
+  cluster.spec.image = "own/node:1";
+  EXPECT_TRUE(refusal().starts_with("spec.image runs 0.4.0"));
+  sample.facts.workload->update_revision = "r2";
+  EXPECT_EQ(name_of(sample.decide().step), "DeletePod");
+  cluster.spec.image.clear();
+  cluster.spec.version = "0.5.0";
+  EXPECT_EQ(name_of(sample.decide().step), "DeletePod");
 }
 
 TEST(Roll, TransfersToTheLongestLog) {

@@ -56,7 +56,7 @@ inline api::NodeReport running_report(int ordinal) {
   report.incarnation = incarnation(ordinal);
   report.leader = node_id(0);
   report.term = 5;
-  report.version = "0.1.0";
+  report.version = "0.5.0";
   return report;
 }
 
@@ -93,7 +93,7 @@ class Sample {
     facts.cluster.spec.replicas = replicas;
     facts.now = sample_now;
     facts.fresh_cluster_id = 0xf0;
-    facts.operator_version = "0.1.0";
+    facts.operator_version = "0.5.0";
     return sample;
   }
 

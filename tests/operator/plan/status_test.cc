@@ -20,7 +20,7 @@ TEST(Status, OfAHealthyCluster) {
   EXPECT_EQ(status.term, 5U);
   EXPECT_EQ(status.ready_members, "3/3");
   EXPECT_EQ(status.replicas, 3);
-  EXPECT_EQ(status.version, "0.1.0");
+  EXPECT_EQ(status.version, "0.5.0");
   EXPECT_EQ(status.operation, std::nullopt);
   ASSERT_EQ(status.members.size(), 3U);
   EXPECT_EQ(status.members[0].role, "Leader");
@@ -257,9 +257,9 @@ TEST(Status, OfTwoMembersOfANameShowsTheVoter) {
 
 TEST(Status, HasNoVersionWhileMembersDiffer) {
   Sample sample = Sample::healthy(3);
-  sample.facts.reports[2].version = "0.2.0";
+  sample.facts.reports[2].version = "0.5.1";
   EXPECT_EQ(sample.decide().status.version, "");
-  EXPECT_EQ(sample.decide().status.members[2].version, "0.2.0");
+  EXPECT_EQ(sample.decide().status.members[2].version, "0.5.1");
 }
 
 TEST(Status, APodThatIsNoMemberIsPending) {
