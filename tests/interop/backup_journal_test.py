@@ -341,7 +341,14 @@ def a_timeline_excludes_a_successor_that_a_failover_discarded(archived_by, write
             expect(count, 2 + len(writes), "the keys by revision")
 
 
-def a_timeline_keeps_its_last_users_without_the_next_journal(failover, archive_next=None):
+def expect_first_timeline_without_roles(place, last):
+    for revision in ((), ("--revision", str(last))):
+        with restored(place, 1, *revision, "--timeline") as copy:
+            expect(User(copy.client[0]).must("auth/role/list").get("roles"), None, "the roles")
+            assert "may lack" not in copy.warning, copy.warning
+
+
+def a_timeline_keeps_its_last_users_without_the_next_journal(failover):
     with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster.formed(1) as stale:
         user = User(one.client[0])
         user.must("auth/role/add", name="deleted")
@@ -356,18 +363,15 @@ def a_timeline_keeps_its_last_users_without_the_next_journal(failover, archive_n
             archiver.end()
         User(two.client[0]).put("of the successor")
         replicate(one, two)
-        with (archive_next or follow_into)(one.endpoints(), place) as archiver:
+        with follow_into(one.endpoints(), place) as archiver:
             wait_archived(archiver, one)
         for log in change_logs(place):
-            if int(log.name.split("-")[2]) > last and not archive_next:
+            if int(log.name.split("-")[2]) > last:
                 log.write_bytes(log.read_bytes()[:-1])
         if failover:
             ask(stale.endpoints(), "standby", "promote", "--force")
         ask((stale if failover else two).endpoints(), "backup", "create", place)
-        for revision in ((), ("--revision", str(last))):
-            with restored(place, 1, *revision, "--timeline") as copy:
-                expect(User(copy.client[0]).must("auth/role/list").get("roles"), None, "the roles")
-                assert "may lack" not in copy.warning, copy.warning
+        expect_first_timeline_without_roles(place, last)
 
 
 def the_last_revision_of_a_timeline_has_its_last_users():

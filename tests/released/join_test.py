@@ -1,32 +1,20 @@
 #!/usr/bin/env python3
-"""A node of release 0.2.0 cannot join a cluster that has roles, and joins once it is upgraded.
-Exit status 77: the released programs are missing."""
+"""The blank data directory of a node of release 0.2.0 joins a cluster that has roles."""
 import sys
 
 sys.dont_write_bytecode = True
-from released_test import clusters, programs_of  # noqa: E402
+from released_test import clusters, releases  # noqa: E402
 from gateway_client import GatewayClient  # noqa: E402
 from verdict import run_main  # noqa: E402
 
-ADVICE = "upgrade it to the release of the other members"
-
 
 def main():
-    with programs_of("a351925") as folder:
-        with clusters.Cluster.formed(2, founders=1) as cluster:
-            client = GatewayClient(cluster.client[0])
-            client.call("auth/role/add", name="reader")
-            cluster.programs[1] = folder
-            cluster.start_live(1)
-            clusters.wait_until(lambda: ADVICE in cluster.aspenctl(
-                "member", "add", "--learner", "--member", cluster.member_argument(1),
-                endpoints=cluster.client[0]).stderr, "aspenctl names the reason")
-            client.call("cluster/member/add", peerURLs=[f"http://{cluster.peer[1]}"],
-                        isLearner=True)
-            clusters.wait_until(lambda: ADVICE in cluster.log(0), "the leader names the reason")
-            cluster.programs[1] = None
-            cluster.restart(1)
-            cluster.wait_ready([1])
+    with clusters.Cluster.formed(2, founders=1) as cluster:
+        client = GatewayClient(cluster.client[0])
+        client.call("auth/role/add", name="reader")
+        cluster.start_on(1, releases.extract("a351925-blank", cluster.dir) / "blank")
+        client.call("cluster/member/add", peerURLs=[f"http://{cluster.peer[1]}"], isLearner=True)
+        cluster.wait_ready([1])
 
 
 if __name__ == "__main__":

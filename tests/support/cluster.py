@@ -242,6 +242,12 @@ class Cluster(_BaseCluster):
         shutil.rmtree(self.data_dir(i))
         os.makedirs(self.data_dir(i), mode=0o700)
 
+    def start_on(self, i, directory):
+        """Moves a data directory to a stopped node, and starts the node until it is live."""
+        self.wipe(i)
+        os.rename(directory, self.data_dir(i))
+        self.start_live(i)
+
     def init(self, cluster_id=None):
         """Makes the running founders a cluster; returns what aspenctl printed as JSON."""
         for i in range(self.founders):

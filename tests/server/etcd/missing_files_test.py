@@ -3,9 +3,10 @@
 member serves all its data, or exits and names the file; with the file back, it serves all its data.
 
 usage: missing_files_test.py aspen-node|aspen-etcd [RELEASE]
-With RELEASE, that release restores the member from a backup in etcd's format, and runs it first.
+With RELEASE, it takes the archive of a member that this release restored from an etcd backup.
 """
 import http.client
+import json
 import os
 import pathlib
 import random
@@ -165,21 +166,11 @@ def put_back_under_an_old_number(node):
     assert "highest number" in node.log(0) and "can be deleted" not in node.log(0), node.log(0)
 
 
-def restored_by(release, node, dice):
+def restored_by(release, node, program):
     """The log of such a member begins at entry 1, but lacks the restored keys."""
-    programs = (*releases.NODE, "aspen-etcd")
-    skip_without(releases.missing(release, programs))
-    releases.unpack(release, node.dir, programs)
-    node.binaries, node.binary = node.dir, f"{node.dir}/aspen-etcd"
-    with EtcdCluster.formed(1, binary=node.binary) as source:
-        write(source, 0, 10, dice)
-        restore(node, source)
-    node.start_ready(0)
-    write(node, 10, 10, dice)
-    pairs = read_and_stop(node)
-    node.binaries = os.environ["ASPEN_BIN"]
-    node.binary = f"{node.binaries}/aspen-etcd"
-    sweep(node, f"restored-by-{release}", pairs)
+    archive = releases.extract(f"{release}-restored", node.dir)
+    os.rename(archive / program, node.data_dir(0))
+    sweep(node, f"restored-by-{release}", json.loads((archive / f"{program}.json").read_text()))
 
 
 def main(program, release=None):
@@ -192,7 +183,7 @@ def main(program, release=None):
     dice = random.Random(1)
     with node:
         if release:
-            return restored_by(release, node, dice)
+            return restored_by(release, node, program)
         node.bootstrap()
         write(node, 0, 80, dice)
         purge_log(node)

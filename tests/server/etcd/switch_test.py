@@ -2,6 +2,7 @@
 """A switch from etcd hides no data, and changes no right or limit."""
 import contextlib
 import itertools
+import json
 import random
 import subprocess
 import unittest
@@ -11,6 +12,10 @@ from conversion import ASPENCTL, ETCD, can_restore, restore_etcd, run, start_etc
 import releases
 from security_test import call, issue
 from verdict import skip_without
+
+KEYS = ["a", "a\0", "b", "bb", "c"]
+USERS = [f"user{i}" for i in range(16)]
+RANGES = [*itertools.product(KEYS, ["", "\0"]), *itertools.combinations(KEYS, 2)]
 
 
 def aspenctl(member, *words):
@@ -41,6 +46,13 @@ def as_user(member, name):
         answer = call(member, path, token=token, **body)
         return answer if isinstance(answer, str) else ""
     return attempt
+
+
+def allowed(member):
+    """The requests of USERS on RANGES that the member permits."""
+    return {(user, path, key, end) for user in USERS for attempt in [as_user(member, user)]
+            for path in ("kv/range", "kv/deleterange") for key, end in RANGES
+            if not attempt(path, key=coded(key), range_end=coded(end))}
 
 
 class Switch(MembersTest):
@@ -76,48 +88,31 @@ class Switch(MembersTest):
         one.wait_log("waiting for the cluster to add")
         self.assertIn("--initial-cluster-state existing", init(one))
 
-    def random_permissions(self, one):
-        """Leaves etcd's data, and returns a function that compares the member's decisions with
-        etcd's. Only etcd 3.4 stores the empty keys and the empty ranges."""
+    def test_random_permissions_decide_as_in_etcd(self):
+        """Only etcd 3.4 stores the empty keys and the empty ranges."""
+        one, = self.new_members("one")
         start_etcd([one], "--bcrypt-cost=4")
         dice = random.Random(1)
-        keys = ["a", "a\0", "b", "bb", "c"]
-        users = [f"user{i}" for i in range(16)]
-        for user in users:
+        for user in USERS:
             one.call("auth/role/add", name=user)
             for _ in range(3):
                 call(one, "auth/role/grant", name=user, perm={
-                    "permType": dice.randrange(3), "key": coded(dice.choice(["", *keys])),
-                    "range_end": coded(dice.choice(["", "\0", *keys]))})
-        enable_auth(one, *users)
-        ranges = [*itertools.product(keys, ["", "\0"]), *itertools.combinations(keys, 2)]
-
-        def allowed():
-            return {(user, path, key, end) for user in users for attempt in [as_user(one, user)]
-                    for path in ("kv/range", "kv/deleterange") for key, end in ranges
-                    if not attempt(path, key=coded(key), range_end=coded(end))}
-        expected = allowed()
-        self.assertTrue(0 < len(expected) < 2 * len(users) * len(ranges))
+                    "permType": dice.randrange(3), "key": coded(dice.choice(["", *KEYS])),
+                    "range_end": coded(dice.choice(["", "\0", *KEYS]))})
+        enable_auth(one, *USERS)
+        expected = allowed(one)
+        self.assertTrue(0 < len(expected) < 2 * len(USERS) * len(RANGES))
         one.stop()
-        return lambda: allowed() ^ expected
-
-    def test_random_permissions_decide_as_in_etcd(self):
-        one, = self.new_members("one")
-        differences = self.random_permissions(one)
         one.start_ready()
-        self.assertEqual(differences(), set())
+        self.assertEqual(allowed(one), expected)
 
-    @unittest.skipIf(releases.missing("135ce28", ["aspen-etcd"]), "no released aspen-etcd")
     def test_an_upgrade_revokes_what_an_earlier_conversion_granted(self):
         one, = self.new_members("one")
-        releases.unpack("135ce28", self.folder, ["aspen-etcd"])
-        differences = self.random_permissions(one)
-        one.start_ready(program=f"{self.folder}/aspen-etcd")
-        widened = bool(differences())
-        one.stop()
+        archive = releases.extract("135ce28-permissions", self.folder)
+        expected = set(map(tuple, json.loads((archive / "allowed.json").read_text())))
         one.start_ready()
-        wait_until(lambda: not differences(), "the rights are those of etcd")
-        self.assertEqual("revoked a permission" in one.log(), widened)
+        wait_until(lambda: allowed(one) == expected, "the rights are those of etcd")
+        one.wait_log("revoked a permission")
 
     def test_a_backup_keeps_limits_and_fences_until_etcd_changes_its_data(self):
         one, other = self.new_members("one", "other")
