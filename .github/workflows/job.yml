@@ -49,7 +49,7 @@ jobs:
         run: apt-get update && apt-get install -y default-jdk-headless maven npm python3-pip
       - uses: sigstore/cosign-installer@v3
         if: inputs.job == 'images'
-      - name: Build the earlier releases
+      - name: Build release 0.5.0
         if: contains(fromJSON('["test", "released", "extended", "lifecycle", "regression"]'), inputs.job)
         run: tests/released/build "$ASPEN_RELEASED"
       - run: '"$SCRIPT" "$JOB"'

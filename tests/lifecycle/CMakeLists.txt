@@ -2,7 +2,7 @@ aspen_python_test(lifecycle_model_test LABEL unit SCRIPT model_test.py)
 aspen_python_test(lifecycle_test LABEL interop EXTENDED TIMEOUT 1800
   NEEDS aspen-node aspen-etcd aspenctl
   SCRIPT run --cover --without disks --without prefixes --without standbys
-         --without incidents --steps 8 --seed 444 --seed 694 --seed 309 --seed 515)
+         --without incidents --steps 8 --seed 706 --seed 143 --seed 96 --seed 189)
 # .ci/jobs/lifecycle runs its campaign on what this test builds, and needs aspen_slow_sync.
 aspen_python_test(lifecycle_short_test LABEL interop EXTENDED TIMEOUT 900
   NEEDS aspen-node aspen-etcd aspenctl aspen_slow_sync

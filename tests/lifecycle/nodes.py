@@ -1,4 +1,4 @@
-"""The processes and disks of a run. A node runs aspen-node or aspen-etcd of any release, or etcd.
+"""The processes and disks of a run. A node runs aspen-node or aspen-etcd of two releases, or etcd.
 
 Each node has a volume of its own, so this needs a private mount namespace.
 """
@@ -23,7 +23,6 @@ SEGMENT = 16 * MIB
 DISK = 1024 * MIB
 SLOTS = range(5)  # the nodes that can be members
 SPARE = 5  # the node for copies of the cluster, which gets no load
-RELEASES = ("edc860c", "135ce28", "09a013e", "a351925", "794bb6d")  # newest first
 ETCD = os.environ.get("ASPEN_ETCD", "etcd")
 SLOW_SYNC = "libaspen_slow_sync.so"  # see tests/e2e/slow_sync.cc
 
@@ -113,7 +112,7 @@ class Nodes(Cluster):
             settings += [f"LD_PRELOAD={self.binaries}/{SLOW_SYNC}", "ASPEN_HANG_AFTER=10m",
                          f"ASAN_OPTIONS={os.getenv('ASAN_OPTIONS', '')}:verify_asan_link_order=0"]
         if self.kinds[i] == "aspen-node":
-            return settings + super().command(i) + ([] if self.programs[i] else ["--bcrypt-cost=4"])
+            return settings + super().command(i) + ["--bcrypt-cost=4"]
         program = os.path.join(self.programs[i] or self.binaries, "aspen-etcd")
         return [*settings, ETCD if self.kinds[i] == "etcd" else program, *self.etcd_identity(i),
                 "--data-dir", self.data_dir(i), "--bcrypt-cost=4", "--auth-token-ttl=86400",

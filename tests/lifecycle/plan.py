@@ -24,7 +24,6 @@ class State:
     archive: list = dataclasses.field(default_factory=list)  # the recovery targets, oldest first
     following: bool = False  # whether continuous backup runs
     successor: bool = False  # whether a restore or a recovery created the cluster
-    fenced: bool = False  # whether it has had a fence or a standby, which ends all downgrades
 
 
 class Operation:
@@ -32,7 +31,6 @@ class Operation:
     weight = 1
     needs = None  # "etcd", "releases", "prefixes", "standbys", "disks" or "incidents"
     programs = ("aspen-node", "aspen-etcd")
-    before_leases = False  # whether the load must not grant a lease until this has run
     hangs_disks = False  # whether the nodes must start with nodes.SLOW_SYNC
 
     def __init_subclass__(cls):

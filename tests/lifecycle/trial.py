@@ -74,9 +74,8 @@ class Trial:
             self.nodes.init()
         self.load.start()
         checked = 0
+        self.load.granting = True
         for number, step in enumerate(steps):
-            self.load.granting = not any(each.before_leases for later in steps[number:]
-                                         for each in later)
             checked = checks.health(self.model, self.nodes, checked)
             self.diagnosis.check_healthy()
             self.say(f"step {number + 1}: {' + '.join(map(str, step))}")

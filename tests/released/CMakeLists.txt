@@ -9,10 +9,6 @@ aspen_python_test(released_builds_test LABEL interop EXTENDED TIMEOUT 600 NEEDS 
 # The members' addresses are part of the data.
 set_tests_properties(released_data_test released_roll_test released_jobs_test released_builds_test
                      PROPERTIES RESOURCE_LOCK released_ports)
-aspen_python_test(released_commands_test LABEL interop EXTENDED TIMEOUT 600
-  NEEDS aspen-node aspenctl SCRIPT commands_test.py)
-aspen_python_test(released_large_values_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
-  SCRIPT large_values_test.py)
 aspen_python_test(released_join_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT join_test.py)
 aspen_python_test(released_location_test LABEL interop EXTENDED NEEDS aspen-node aspenctl

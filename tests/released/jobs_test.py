@@ -7,8 +7,8 @@ import os
 import sys
 
 sys.dont_write_bytecode = True
-from released_test import HERE, ReleasedCluster, content, etcdctl, programs_of  # noqa: E402
-from verdict import check, must, run_main, say  # noqa: E402
+from released_test import content, etcdctl, previous_cluster  # noqa: E402
+from verdict import check, must, run_main  # noqa: E402
 
 
 def aspenctl(cluster, *arguments):
@@ -39,13 +39,8 @@ def check_jobs(binary, cluster):
 
 def main():
     binary = etcdctl.newest()
-    for archive in sorted(HERE.glob("[0-9a-f]*.tar.xz")):
-        release = archive.name.split(".")[0]
-        with programs_of(release) as folder:
-            with ReleasedCluster(archive, folder) as cluster:
-                cluster.programs = [folder] * len(cluster)
-                check_jobs(binary, cluster)
-        say(f"{release}: backed up, recovered and restored")
+    with previous_cluster() as cluster:
+        check_jobs(binary, cluster)
 
 
 if __name__ == "__main__":

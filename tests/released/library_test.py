@@ -2,7 +2,7 @@
 """Programs written for a released actor library compile against today's.
 
 usage: library_test.py headers BUILD     every header path and name in <commit>-library.txt
-       library_test.py examples BUILD    ASPEN_RELEASED/<commit>/examples-and-charts.tar.xz
+       library_test.py examples BUILD    ASPEN_RELEASED/edc860c/examples-and-charts.tar.xz
 Exit status: 0 passed, 1 failed, 77 the examples are missing.
 """
 import json
@@ -81,22 +81,18 @@ def check_examples(folder, prefix, archive, aspen_build):
 
 def main(mode, build):
     released = pathlib.Path(os.environ.get("ASPEN_RELEASED", "/nonexistent"))
-    archives = [released / release / "examples-and-charts.tar.xz" for release in RELEASES]
-    if mode == "examples" and not all(archive.is_file() for archive in archives):
-        print("released examples are missing: ASPEN_RELEASED/<commit>/examples-and-charts.tar.xz")
+    archive = released / "edc860c/examples-and-charts.tar.xz"
+    if mode == "examples" and not archive.is_file():
+        print("released examples are missing: ASPEN_RELEASED/edc860c/examples-and-charts.tar.xz")
         return 77
     with tempfile.TemporaryDirectory(prefix="aspen-library-") as name:
         folder = pathlib.Path(name)
         prefix = folder / "prefix"
         run("cmake", "--install", build, "--component", "actor-dev", "--prefix", prefix)
         if mode == "examples":
-            # The same relative paths for each release and each run, so that ccache knows them.
+            # The same relative paths for each run, so that ccache knows them.
             os.environ.update(CCACHE_BASEDIR=name, CCACHE_NOHASHDIR="1")
-            for archive in archives:
-                print(archive.parent.name, flush=True)
-                (folder / "release").mkdir()
-                check_examples(folder / "release", prefix, archive, pathlib.Path(build))
-                shutil.rmtree(folder / "release")
+            check_examples(folder, prefix, archive, pathlib.Path(build))
         else:
             check_headers(folder, prefix)
     return 0

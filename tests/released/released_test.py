@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The promises to users of released builds: their data opens whole, their snapshots and backups are
-restored, and a cluster rolls from their programs to today's without losing a write.
+restored, and a cluster rolls from 0.5.0 to today's programs without losing a write.
 
 usage: released_test.py data|roll. ASPEN_BIN: the folder of today's programs; ASPEN_RELEASED: that
 of the released ones. Exit status 77: etcdctl or the released programs are missing.
@@ -213,6 +213,15 @@ def programs_of(release):
         yield folder
 
 
+@contextlib.contextmanager
+def previous_cluster():
+    """The stopped nodes of the previous release, with its archived data."""
+    with programs_of(releases.PREVIOUS) as folder:
+        with ReleasedCluster(HERE / f"{releases.PREVIOUS}.tar.xz", folder) as cluster:
+            cluster.programs = [folder] * NODES
+            yield cluster
+
+
 def exchange(cluster, i, programs):
     cluster.terminate(i)
     cluster.programs[i] = programs
@@ -236,9 +245,8 @@ def check_hashes(binary, cluster):
     clusters.wait_until(equal, "all members give the same HashKV")
 
 
-def check_roll(binary, cluster, released):
-    today = cluster.binaries
-    cluster.programs = [released] * NODES
+def check_roll(binary, cluster):
+    today, released = cluster.binaries, cluster.programs[0]
     cluster.start_all()
     cluster.wait_ready()
     writer = Writer(binary, cluster.endpoints())
@@ -261,31 +269,21 @@ def check_roll(binary, cluster, released):
     say(f"rolled under {len(writer.acknowledged)} writes; {writer.refused} were refused")
 
 
-def run(part, binary, archive):
-    release = archive.name.removesuffix(".tar.xz")
-    if part == "roll" and releases.missing(release):
-        print(f"the programs of {release} are missing: {releases.missing(release)}")
-        return False
-    say(f"{release}: {part}")
-    with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
-        with ReleasedCluster(archive, folder) as cluster:
-            if part == "roll":
-                releases.unpack(release, folder)
-                check_roll(binary, cluster, folder)
-            else:
-                check_archive(binary, cluster)
-    return True
-
-
 def main():
     if sys.argv[1:] not in (["data"], ["roll"]):
         print(__doc__)
         return 2
     binary = etcdctl.newest()
-    # Only the archives that are named after a commit have programs to roll from.
-    archives = sorted(HERE.glob("*.tar.xz" if sys.argv[1] == "data" else "[0-9a-f]*.tar.xz"))
-    ran = [run(sys.argv[1], binary, archive) for archive in archives]
-    skip_without(not any(ran) and "the released programs")
+    if sys.argv[1] == "roll":
+        with previous_cluster() as cluster:
+            return check_roll(binary, cluster)
+    archives = sorted(HERE.glob("*.tar.xz"))
+    check(archives, "the releases' data is there")
+    for archive in archives:
+        say(archive.name)
+        with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
+            with ReleasedCluster(archive, folder) as cluster:
+                check_archive(binary, cluster)
 
 
 if __name__ == "__main__":

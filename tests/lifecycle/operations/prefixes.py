@@ -15,7 +15,6 @@ class RestorePrefix(Operation):
 
     def draw(self, dice, state):
         self.number = dice.getrandbits(40)
-        state.fenced = True
         return {BACKUPS, RIGHTS}
 
     def apply(self, run):

@@ -128,7 +128,6 @@ class Standby(Operation):
 
     def draw(self, dice, state):
         self.restarts = dice.choice((False, True))
-        state.fenced = True
         return self.claims
 
     def apply(self, run):
@@ -163,7 +162,6 @@ class Switchover(Operation):
     def draw(self, dice, state):
         self.when = dice.choice(("before", "demoted", "promoted"))
         self.victims = dice.choice(([], [SPARE], state.members[:1], list(state.members)))
-        state.fenced = True
         new_cluster(state, successor=False)
         return {BACKUPS, RIGHTS, HISTORY, BULK} if self.victims in ([], [SPARE]) else EVERYTHING
 
@@ -189,7 +187,6 @@ class Failover(Operation):
     weight = 2
 
     def draw(self, dice, state):
-        state.fenced = True
         new_cluster(state, successor=False)
         return EVERYTHING
 

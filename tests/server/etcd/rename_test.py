@@ -7,8 +7,6 @@ from members import ASPEN_ETCD, MembersTest, initial_cluster, start_cluster, wai
 from security_test import path, setUpModule  # noqa: F401
 import releases
 
-RELEASE = "09a013e"
-
 
 def rename(member, name, *flags):
     member.kill()
@@ -71,23 +69,17 @@ class Rename(MembersTest):
         rename(a, "reset", "--force-new-cluster", *flags)
         wait_names([a])
 
-    @unittest.skipIf(releases.missing(RELEASE, ["aspen-etcd"]), "no released aspen-etcd")
+    @unittest.skipIf(releases.missing(releases.PREVIOUS, ["aspen-etcd"]), "no released aspen-etcd")
     def test_beside_a_released_member(self):
-        releases.unpack(RELEASE, self.folder, ["aspen-etcd"])
+        releases.unpack(releases.PREVIOUS, self.folder, ["aspen-etcd"])
         released = os.path.join(self.folder, "aspen-etcd")
         members = old, new = self.new_members("old", "new")
         old.start(initial_cluster(members), program=released)
         new.start(initial_cluster(members))
         old.put("k", "v")
-        target = old.members()["new"]["ID"]
         rename(new, "renamed")
         self.assertEqual(new.get("k"), "v")
-
-        def published():
-            if "renamed" in old.members():
-                return True
-            old.call("maintenance/transfer-leadership", targetID=target)
-        wait_until(published, "a new leader publishes the name")
+        wait_names(members)
         old.kill()
         old.start(program=released)
         self.assertEqual(old.get("k"), "v")
