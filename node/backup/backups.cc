@@ -78,13 +78,13 @@ Outcome<CreatedBackup> finish_backup(Location& location, const std::string& name
                                      const SavedSnapshot& saved, const BackupOptions& options) {
   const RetentionPolicy& policy = options.retention;
   CreatedBackup created{saved};
-  location.add(name, {saved.manifest.cluster, saved.manifest.revision, !saved.unchecked});
+  location.add(name, {saved.manifest.cluster, saved.manifest.revision, true});
   // Retention saves time when the catalog says which backups were checked.
   if (!location.needs_no_catalog() || policy.keeps_older_backups()) {
     const auto written = location.write_catalog();
     if (!written) created.catalog_error = written.error().message;
   }
-  if (policy.given() && !saved.unchecked) {
+  if (policy.given()) {
     auto applied = apply_retention(location, name, policy);
     if (!applied) {
       applied.error().message.insert(0, name + " is saved, but retention failed: ");

@@ -37,7 +37,7 @@ struct CreatedBackup {
   std::optional<std::string> catalog_error{};  // the backup is valid without its catalog entry
   std::optional<std::string> named_later{};    // a backup that a restore would prefer to this one
   std::optional<RestoreWindow> window{};
-  std::optional<RetentionResult> retention{};  // nothing: no policy, or the backup is unchecked
+  std::optional<RetentionResult> retention{};  // nothing: no policy
   std::optional<std::string> warning{};  // why the cluster is not the primary, or did not take over
 };
 // Refuses a location that belongs to another cluster. Retention runs only after the new backup was

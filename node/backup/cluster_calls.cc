@@ -1,7 +1,5 @@
 #include "node/backup/cluster_calls.h"
 
-#include <grpcpp/support/status_code_enum.h>
-
 #include "node/client/timelines.h"
 
 namespace aspen::backup {
@@ -23,9 +21,7 @@ RoleHistory history_of(const v1::StandbyStatus& status) {
 }
 
 Outcome<RoleHistory> read_history(client::Client& client) {
-  const auto status = client.standby_status();
-  if (!status && status.error().status == ::grpc::StatusCode::UNIMPLEMENTED) return RoleHistory();
-  return status.map(history_of);
+  return client.standby_status().map(history_of);
 }
 
 }  // namespace aspen::backup

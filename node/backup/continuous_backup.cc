@@ -431,7 +431,7 @@ Outcome<void> ContinuousBackup::publish_state() {
   const auto now = steady_clock::now();
   const bool due = published_ == steady_clock::time_point() ||
                    now - published_ >= (awaits_token() ? poll_interval : options_.interval);
-  if (history_.timelines.empty() || !due) return {};
+  if (!due) return {};
   published_ = now;
   const auto state = pull_from(client_, {.after = archived_, .sync = true});
   if (!state || state->source.cluster != cluster_) return {};

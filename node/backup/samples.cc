@@ -1,7 +1,5 @@
 #include "node/backup/samples.h"
 
-#include <grpcpp/support/status_code_enum.h>
-
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
@@ -18,14 +16,13 @@ namespace aspen::backup {
 
 Outcome<Sample> sample_revision(client::Client& client) {
   const auto status = client.standby_status();
-  if (!status && status.error().status != ::grpc::StatusCode::UNIMPLEMENTED)
-    return tl::unexpected(status.error());
-  const bool has_keys = status && status->role() != v1::CLUSTER_ROLE_COPYING;
+  if (!status) return tl::unexpected(status.error());
+  const bool has_keys = status->role() != v1::CLUSTER_ROLE_COPYING;
   const auto header = has_keys ? status->header() : current_header(client);
   if (!header) return tl::unexpected(header.error());
   const std::int64_t now_ms = platform::posix::PosixClock().wall().ns / 1'000'000;
-  const bool primary = !status || status->role() == v1::CLUSTER_ROLE_PRIMARY ||
-                       mutant_active(history::Mutant::demoted_vouches);
+  const bool primary =
+      status->role() == v1::CLUSTER_ROLE_PRIMARY || mutant_active(history::Mutant::demoted_vouches);
   return Sample{ClusterId(header->cluster_id()),
                 {primary ? now_ms : status->synced_unix_ms(), header->revision()},
                 primary || status->lag_revisions() == 0};

@@ -46,7 +46,6 @@ struct SavedSnapshot {
   std::string member;
   NodeId node;
   bool current = false;  // it has every write that was acknowledged before the save began
-  std::optional<std::string> unchecked{};  // why this machine could not check the content
 };
 // Uses the first endpoint whose member proves that its data is current and sends a sound state.
 [[nodiscard]] Outcome<SavedSnapshot> save_snapshot(const client::Options& options,

@@ -1,7 +1,6 @@
 // snapshot save: a backup is taken from a member that has just shown that it is current. It answers
 // a linearizable read first, and its snapshot reaches at least the revision of that answer.
 #include <algorithm>
-#include <future>
 #include <memory>
 #include <utility>
 
@@ -13,7 +12,6 @@
 #include "node/base/assert.h"
 #include "node/base/ids.h"
 #include "node/port/files.h"
-#include "node/port/thread_name.h"
 
 namespace aspen::backup {
 namespace {
@@ -56,6 +54,11 @@ Attempt<Source> reach(client::Options options, const std::string& endpoint) {
   if (!state) return of_member(state.error());
   Source source{std::move(*client), endpoint, std::move(*state)};
   if (source.state.cluster_id() == 0) return of_member(source, "this node has no data");
+  if (!source.state.checks_snapshots()) {
+    return of_member(source,
+                     "this member does not verify its snapshots: back it up with the aspenctl of "
+                     "its own release, or upgrade it to 0.5.0");
+  }
   return source;
 }
 
@@ -73,28 +76,19 @@ Attempt<void> learn_revision(Source& source, const SaveOptions& save) {
   return {};
 }
 
-// Receives the snapshot into the file, and unpacks it unless the member has checked its content.
-Attempt<void> download(const Source& source, SnapshotWriter& file, UnpackedSnapshot& unpacked,
-                       const SaveOptions& save) {
+// Receives the snapshot into the file. The member has checked its content.
+Attempt<void> download(const Source& source, SnapshotWriter& file, const SaveOptions& save) {
   const std::stop_token& stop = save.stop;
   std::uint64_t bytes = 0;
   Result<void> written;
-  Outcome<void> taken;
   const auto received = source.client->snapshot(0, [&](std::string_view piece, std::uint64_t left) {
     written = file.append(piece);
     bytes += piece.size();
     if (save.meter) save.meter({"saving", bytes, bytes + left});
-    if (!source.state.checks_snapshots()) taken = unpacked.accept(piece);
-    // The file's own check reports these two.
-    if (!taken &&
-        (taken.error().code == Code::corrupt || taken.error().code == Code::unsupported)) {
-      taken = {};
-    }
-    return written && taken && !stop.stop_requested();
+    return written && !stop.stop_requested();
   });
   if (!written) return of_file(file.failure(written.error()));
   if (stop.stop_requested()) return of_file(file.failure({Code::cancelled, "interrupted"}));
-  if (!taken) return of_file(taken.error());
   if (!received) return of_member(received.error());
   return {};
 }
@@ -105,16 +99,10 @@ Attempt<SavedSnapshot> save_from(const Source& source, BackupStore& store,
   const auto writer = store.create_snapshot(path, save.stop);
   if (!writer) return of_file(writer.error());
   SnapshotWriter& file = **writer;
-  UnpackedSnapshot unpacked(store, path, save.stop);
-  if (const auto got = download(source, file, unpacked, save); !got) {
+  if (const auto got = download(source, file, save); !got) {
     return tl::unexpected(got.error());
   }
-  auto checking = std::async(std::launch::async, [&] {
-    name_this_thread("backup-check");
-    return source.state.checks_snapshots() ? Outcome<void>() : unpacked.check();
-  });
   const auto manifest = file.verify();
-  const Outcome<void> checked = checking.get();
   if (save.stop.stop_requested()) return of_file(file.failure({Code::cancelled, "interrupted"}));
   if (!manifest && manifest.error().code == Code::io_error) {
     return of_file(file.failure(manifest.error()));
@@ -131,16 +119,9 @@ Attempt<SavedSnapshot> save_from(const Source& source, BackupStore& store,
                                  ", but the cluster is at revision " +
                                  std::to_string(source.revision));
   }
-  if (!checked && checked.error().code == Code::corrupt) {
-    return of_member(source, "the member's state is damaged: " + checked.error().message);
-  }
-  // Where no check is possible at all, an unchecked backup is better than none.
-  if (!checked && checked.error().code != Code::unsupported) return of_file(checked.error());
   if (const auto named = file.publish(); !named) return of_file(file.failure(named.error()));
-  SavedSnapshot saved{path, *manifest, source.state.name(), NodeId(source.state.node_id()),
-                      source.revision > 0};
-  if (!checked) saved.unchecked = checked.error().message;
-  return saved;
+  return SavedSnapshot{path, *manifest, source.state.name(), NodeId(source.state.node_id()),
+                       source.revision > 0};
 }
 
 // The member that has applied the most, and a removed one only if there is no other.

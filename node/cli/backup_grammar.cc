@@ -243,8 +243,7 @@ void add_backup_commands(CLI::App& app, Parsed& parsed) {
       const CleanupOnSignal cleanup;
       parsed.backup.stop = cleanup.token();
       parsed.backup.meter = parsed.meter;
-      return backup::create_backup(parsed.options, parsed.backup)
-          .map(std::bind_front(create_report, parsed.backup.retention));
+      return backup::create_backup(parsed.options, parsed.backup).map(create_report);
     });
   });
   list->callback([&parsed] {

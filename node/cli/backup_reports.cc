@@ -63,7 +63,6 @@ Report save_report(const backup::SavedSnapshot& saved) {
   report.facts.emplace_back("member", saved.member);
   report.facts.emplace_back("node_id", to_hex(saved.node.value));
   report.facts.emplace_back("current", saved.current);
-  if (saved.unchecked) report.facts.emplace_back("unchecked", *saved.unchecked);
   return report;
 }
 
@@ -109,7 +108,7 @@ Report restore_report(const std::string& member, const backup::RestoredSnapshot&
   return report;
 }
 
-Report create_report(const backup::RetentionPolicy& policy, const backup::CreatedBackup& created) {
+Report create_report(const backup::CreatedBackup& created) {
   Report report = save_report(created.snapshot);
   if (created.catalog_error) report.facts.emplace_back("catalog_error", *created.catalog_error);
   if (created.named_later) {
@@ -121,11 +120,7 @@ Report create_report(const backup::RetentionPolicy& policy, const backup::Create
   }
   add_window(created.window, report);
   if (created.warning) report.facts.emplace_back("warning", *created.warning);
-  if (created.retention) {
-    add_retention(*created.retention, report);
-  } else if (policy.given()) {
-    add_note("Retention deleted nothing, because the new backup could not be verified", report);
-  }
+  if (created.retention) add_retention(*created.retention, report);
   return report;
 }
 

@@ -20,8 +20,7 @@ namespace aspen::cli {
 [[nodiscard]] Report verify_report(const std::string& file, const backup::VerifiedSnapshot& found);
 [[nodiscard]] Report restore_report(const std::string& member,
                                     const backup::RestoredSnapshot& restored);
-[[nodiscard]] Report create_report(const backup::RetentionPolicy& policy,
-                                   const backup::CreatedBackup& created);
+[[nodiscard]] Report create_report(const backup::CreatedBackup& created);
 [[nodiscard]] Report list_report(const backup::BackupList& list);
 [[nodiscard]] Report backup_restore_report(const std::string& member,
                                            const backup::RestoredBackup& restored);

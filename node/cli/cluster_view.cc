@@ -68,8 +68,7 @@ std::string condition_of(const Answer& answer) {
   }
   const auto& state = *answer.state;
   const bool uninitialised = state.state() == aspen::v1::NODE_STATE_UNINITIALISED;
-  const bool ordinary = state.awaits_init() || state.reason().empty() ||
-                        legacy_reason(state.reason()) == Reason::awaits_init;
+  const bool ordinary = state.awaits_init() || state.reason().empty();
   if (uninitialised && ordinary)
     return "not initialised: if it had data, check --data-dir and its volume; if it is new, run "
            "`aspenctl cluster init`";

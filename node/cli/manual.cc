@@ -36,8 +36,7 @@ constexpr auto pages = std::to_array<Page>({
      "node_id, name, role (drained)"},
     {"snapshot save", "aspenctl --endpoints 10.0.0.1:2379,10.0.0.2:2379 snapshot save backup.db",
      "file, cluster_id, revision, term, index, state_bytes, member (a name), node_id,\n"
-     "current (false if --allow-stale saved possibly stale data), unchecked (only if the\n"
-     "content could not be verified: the reason)"},
+     "current (false if --allow-stale saved possibly stale data)"},
     {"snapshot verify", "aspenctl snapshot verify backup.db",
      "file, cluster_id, revision, term, index, state_bytes; for an etcd snapshot: file, from,\n"
      "revision, compacted_revision, changes, leases, warning (if the file may lack writes)"},

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <utility>
 
-#include "node/backup/cluster_calls.h"
 #include "node/base/ids.h"
 #include "node/port/retry.h"
 
@@ -238,13 +237,6 @@ client::Outcome<Report> cluster_init(client::Client& client, const InitArguments
   request.set_standby(arguments.standby);
   const auto response = client.init(0, request);
   if (!response) return tl::unexpected(response.error());
-  if (arguments.standby) {
-    const auto role = backup::retry_transient([&client] { return backup::read_history(client); });
-    if (role && role->role == ClusterRole::primary && role->timelines.size() <= 1)
-      return client::refused(
-          "the cluster is initialised, but takes writes until `standby follow` runs: --standby "
-          "needs Aspen 0.5.0 or newer");
-  }
   Report report;
   report.facts.emplace_back("cluster_id", to_hex(response->cluster_id()));
   report.list = "members";

@@ -131,8 +131,7 @@ class Surveyor {
     member.role = role_of(answer);
     member.version = observability::readable(state.version());
     member.has_leader = state.has_leader();
-    member.awaits_init =
-        state.awaits_init() || legacy_reason(state.reason()) == Reason::awaits_init;
+    member.awaits_init = state.awaits_init();
     member.full = state.disk_full();
     if (answer.status) {
       member.db_bytes = static_cast<std::uint64_t>(answer.status->dbsize());

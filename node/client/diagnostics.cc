@@ -20,9 +20,6 @@ Outcome<Response> call_diagnostics(Client& client, std::size_t endpoint,
   if (outcome) return response;
   Failure& failure = outcome.error();
   if (failure.conclusion == Conclusion::unknown) failure.conclusion = Conclusion::refused;
-  if (failure.status == ::grpc::StatusCode::UNIMPLEMENTED) {
-    failure.message = "the server has no diagnostics: they need Aspen 0.4.0 or later";
-  }
   return tl::unexpected(failure);
 }
 

@@ -69,7 +69,8 @@ std::string words_of(const ::grpc::Status& status, Code code) {
     return "request timed out";
   }
   if (code == Code::ok && number == ::grpc::StatusCode::UNIMPLEMENTED) {
-    return "the server is an older Aspen node, or not an Aspen node: " + status.error_message();
+    return "the server does not have this call: it must be Aspen 0.5.0 or newer: " +
+           status.error_message();
   }
   return status.error_message();
 }

@@ -9,11 +9,9 @@ namespace {
 
 using Page = client::Outcome<etcdserverpb::RangeResponse>;
 
-// A server of 0.4.0 hides nothing, and would put a fenced read into its log.
+// The fence's token opens an incomplete copy. The server keeps a single read out of its log.
 Page read_own_copy(client::Client& client, const auth::Fence& fence,
                    const etcdserverpb::RangeRequest& range) {
-  if (Page page = client.range(range); page || page.error().reason != Reason::prefix_read_only)
-    return page;
   v1::FencedTxnRequest request;
   request.set_prefix(fence.prefix);
   request.set_token(fence.token);

@@ -98,6 +98,7 @@ Outcome<std::uint64_t> close_destination(client::Client& from, client::Client& t
 Outcome<ImportResult> migrate(client::Client& from, client::Client& to, ImportOptions options,
                               const ImportControl& control) {
   const auto list = list_fences(to);
+  // On the way back the destination is etcd, which has no fences.
   if (!list && list.error().status == ::grpc::StatusCode::UNIMPLEMENTED)
     return import_keys(from, to, options, control);
   if (!list && list.error().status == ::grpc::StatusCode::PERMISSION_DENIED) {

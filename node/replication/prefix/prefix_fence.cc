@@ -1,7 +1,5 @@
 #include "node/replication/prefix/prefix_fence.h"
 
-#include <grpcpp/support/status_code_enum.h>
-
 #include <algorithm>
 #include <random>
 
@@ -27,11 +25,7 @@ std::int64_t FenceList::revision_to_unfence(const std::string& prefix) const {
 }
 
 Outcome<FenceList> list_fences(client::Client& client) {
-  auto listed = client.fences();
-  if (!listed && listed.error().status == ::grpc::StatusCode::UNIMPLEMENTED) {
-    listed.error().message =
-        "this server cannot fence a key prefix: it needs Aspen 0.4.0 or newer on all members";
-  }
+  const auto listed = client.fences();
   if (!listed) return tl::unexpected(listed.error());
   FenceList list{listed->header().cluster_id(), listed->header().revision()};
   for (const aspen::v1::Fence& each : listed->fences())

@@ -1,5 +1,4 @@
 // Pulls from a running cluster: a primary, or another standby.
-#include <grpcpp/support/status_code_enum.h>
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
@@ -99,8 +98,6 @@ class ClusterSource final : public StandbySource {
   static constexpr Duration lease_cost = std::chrono::microseconds(100);
 
   static Failure of_source(Failure failure) {
-    if (failure.status == ::grpc::StatusCode::UNIMPLEMENTED)
-      failure.message = "it must be a cluster of Aspen 0.4.0 or newer";
     failure.message.insert(0, "cannot read from the source: ");
     return failure;
   }

@@ -1,6 +1,5 @@
 #include "node/replication/standby/promotion.h"
 
-#include <grpcpp/support/status_code_enum.h>
 #include <chrono>
 #include <utility>
 
@@ -39,9 +38,6 @@ Outcome<std::int64_t> choose_bump(client::Client& standby, v1::StandbyStatus& st
 
 Outcome<v1::StandbyStatus> standby_status(client::Client& cluster) {
   auto status = cluster.standby_status();
-  if (!status && status.error().status == ::grpc::StatusCode::UNIMPLEMENTED)
-    status.error().message =
-        "this server knows no standby clusters: they need Aspen 0.4.0 or newer";
   if (status && status->timelines().empty()) return client::refused("the server sent no timeline");
   return status;
 }
