@@ -23,11 +23,10 @@
 static_assert(!toml::impl::is_non_ascii_horizontal_whitespace(U'\u0300'));
 
 #include <algorithm>
-#include <map>
+#include <optional>
 
 #include "node/base/assert.h"
 #include "node/base/text.h"
-#include "node/base/written_text.h"
 
 namespace aspen::config {
 
@@ -66,107 +65,30 @@ bool plain_word(std::string_view word) {
   });
 }
 
-bool is_toml(std::string_view line) {
-  return toml::parse(line).succeeded();
+// The line with quotes around its value, if the value lacks them and has only one meaning.
+std::optional<std::string> with_quotes(std::string_view line) {
+  const std::size_t equals = line.find('=');
+  if (equals == std::string_view::npos || toml::parse(line)) return std::nullopt;
+  const std::string_view key = trimmed(line.substr(0, equals));
+  std::string_view value = trimmed(line.substr(equals + 1));
+  value = trimmed(value.substr(0, std::min(value.find(" #"), value.find("\t#"))));
+  if (!plain_word(key) || !plain_word(value)) return std::nullopt;
+  return std::string(key) + " = \"" + std::string(value) + "\"";
 }
 
-// Without a comment that is no UTF-8: it was saved in an old code page, which harms nobody.
-std::string without_foreign_comment(const std::string& line) {
-  char quote = '\0';
-  for (std::size_t i = 0; i < line.size(); ++i) {
-    const char c = line[i];
-    if (c == '#' && quote == '\0') return is_readable(line.substr(i)) ? line : line.substr(0, i);
-    if (c == quote) {
-      quote = '\0';
-    } else if (quote == '\0' && (c == '"' || c == '\'')) {
-      quote = c;
+// Keeps the line numbers, and adds a warning for each line that it corrects.
+std::string quote_values(std::string_view text, std::vector<std::string>& warnings) {
+  std::string corrected;
+  std::size_t number = 0;
+  for (const std::string& line : lines_of(text)) {
+    ++number;
+    const std::optional<std::string> quoted = with_quotes(line);
+    if (quoted) {
+      warnings.push_back("line " + std::to_string(number) + " is not valid TOML: write " + *quoted);
     }
+    corrected += quoted.value_or(line) + "\n";
   }
-  return line;
-}
-
-// A line of the old reader as TOML; the line itself if it has more than one meaning.
-class OldLines {
- public:
-  // `number`: from 1.
-  std::string take(const std::string& line, std::size_t number) {
-    const std::string_view text = trimmed(line);
-    if (text.starts_with(';')) return "#" + std::string(text);
-    const std::size_t equals = text.find('=');
-    if (text == switch_key) return replace(number, switch_key, "true");
-    if (equals == std::string_view::npos || text.starts_with('#')) return line;
-    const std::string key(trimmed(text.substr(0, equals)));
-    std::string_view value = trimmed(text.substr(equals + 1));
-    const std::size_t comment = std::min(value.find(" #"), value.find("\t#"));
-    if (comment != std::string_view::npos) value = trimmed(value.substr(0, comment));
-    const bool list = value.size() > 2 && value.starts_with('[') && value.ends_with(']');
-    if (list) value = trimmed(value.substr(1, value.size() - 2));
-    if (is_toml(line) || !plain_word(value) || !plain_word(key)) return line;
-    return replace(number, key, "\"" + std::string(value) + "\"");
-  }
-  [[nodiscard]] std::vector<std::string>& warnings() noexcept { return warnings_; }
-
- private:
-  // The only key that was a value by itself.
-  static constexpr const char* switch_key = "grpc-reflection";
-
-  std::string replace(std::size_t number, const std::string& key, const std::string& value) {
-    std::string toml = key + " = " + value;
-    warnings_.push_back("line " + std::to_string(number) + " is not valid TOML: write " + toml);
-    return toml;
-  }
-
-  std::vector<std::string> warnings_;
-};
-
-// Empties the earlier of two lines that set one key.
-void drop_overruled(std::vector<std::string>& lines, std::vector<std::string>& warnings) {
-  std::map<std::string, std::size_t> last;
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    const std::string_view line = trimmed(lines[i]);
-    const std::size_t equals = line.find('=');
-    if (equals == std::string_view::npos || line.starts_with('#') || !is_toml(line)) continue;
-    const std::string key(trimmed(line.substr(0, equals)));
-    const auto [found, is_new] = last.emplace(key, i);
-    if (is_new) continue;
-    warnings.push_back("line " + std::to_string(i + 1) + ": '" + key + "' is also set on line " +
-                       std::to_string(found->second + 1) +
-                       ", which is ignored: remove one of the two lines");
-    lines[found->second].clear();
-    found->second = i;
-  }
-}
-
-// The text as TOML, as far as the old reader understood it without doubt.
-std::string modernised(std::string_view text, std::vector<std::string>& warnings) {
-  OldLines old;
-  std::vector<std::string> lines = lines_of(text);
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    lines[i] = old.take(without_foreign_comment(lines[i]), i + 1);
-  }
-  warnings = std::move(old.warnings());
-  drop_overruled(lines, warnings);
-  std::string joined;
-  for (const std::string& line : lines) joined += line + "\n";
-  return joined;
-}
-
-// What people get wrong most, in their words.
-std::string explain(const toml::parse_error& error, std::string_view text) {
-  const toml::source_position position = error.source().begin;
-  const std::vector<std::string> lines = lines_of(text);
-  const std::string line =
-      position.line > 0 && position.line <= lines.size() ? lines[position.line - 1] : "";
-  for (const char* quote : {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "\u201a"}) {
-    if (line.find(quote) == std::string::npos) continue;
-    return at(position) + "typographic quotes (" + quote +
-           ") are not valid in TOML: expected KEY = \"VALUE\"";
-  }
-  if (line.find("\u00a0") != std::string::npos) {
-    return at(position) + "the line contains a non-breaking space (U+00A0): use a plain space";
-  }
-  if (!is_readable(line)) return at(position) + "invalid UTF-8: save the file as UTF-8";
-  return at(position) + std::string(error.description()) + " (expected KEY = \"VALUE\")";
+  return corrected;
 }
 
 // The text between two positions of one line.
@@ -180,47 +102,11 @@ std::string written(const toml::node& node, const std::vector<std::string>& line
   return begin < line.size() ? std::string(trimmed(line.substr(begin, size))) : std::string();
 }
 
-class Collector {
- public:
-  explicit Collector(std::string_view text) : lines_(lines_of(text)) {}
-
-  // Empty, or what is wrong.
-  std::string add(const toml::table& table) {
-    for (const auto& [key, node] : table) {
-      const toml::table* const section = node.as_table();
-      const bool old_default = key.str() == "default" && section != nullptr;
-      std::string wrong = old_default ? add(*section) : add(std::string(key.str()), node);
-      if (!wrong.empty()) return wrong;
-    }
-    return {};
-  }
-  [[nodiscard]] std::vector<FileSetting>& settings() noexcept { return settings_; }
-
- private:
-  std::string add(const std::string& key, const toml::node& node) {
-    const toml::array* const array = node.as_array();
-    const toml::node& value = array != nullptr && array->size() == 1 ? *array->get(0) : node;
-    if (value.is_table()) {
-      return at(node.source().begin) + "'" + key + "' is a section: put all keys at the top level";
-    }
-    if (value.is_array()) {
-      return at(node.source().begin) + "'" + key + "' takes a single value, not a list";
-    }
-    FileSetting setting{key, "", node.source().begin.line};
-    if (const auto* text = value.as_string()) {
-      setting.value = text->get();
-    } else if (const auto* number = value.as_integer()) {
-      setting.value = std::to_string(number->get());
-    } else {
-      setting.value = written(value, lines_);
-    }
-    settings_.push_back(std::move(setting));
-    return {};
-  }
-
-  const std::vector<std::string> lines_;
-  std::vector<FileSetting> settings_;
-};
+std::string value_text(const toml::node& value, const std::vector<std::string>& lines) {
+  if (const auto* text = value.as_string()) return text->get();
+  if (const auto* number = value.as_integer()) return std::to_string(number->get());
+  return written(value, lines);
+}
 
 }  // namespace
 
@@ -229,13 +115,21 @@ tl::expected<ConfigText, std::string> parse_config_text(std::string_view text) {
   std::string toml(text);
   toml::parse_result parsed = toml::parse(toml);
   if (!parsed) {
-    toml = modernised(text, config.warnings);
+    toml = quote_values(text, config.warnings);
     parsed = toml::parse(toml);
   }
-  if (!parsed) return Failure(explain(parsed.error(), toml));
-  Collector collector(toml);
-  if (std::string wrong = collector.add(parsed.table()); !wrong.empty()) return Failure(wrong);
-  config.settings = std::move(collector.settings());
+  if (!parsed) {
+    return Failure(at(parsed.error().source().begin) + std::string(parsed.error().description()) +
+                   " (expected KEY = \"VALUE\")");
+  }
+  const std::vector<std::string> lines = lines_of(toml);
+  for (const auto& [key, value] : parsed.table()) {
+    const std::string name(key.str());
+    const std::string subject = at(value.source().begin) + "'" + name + "' ";
+    if (value.is_table()) return Failure(subject + "is a section: put all keys at the top level");
+    if (value.is_array()) return Failure(subject + "takes a single value, not a list");
+    config.settings.push_back({name, value_text(value, lines), value.source().begin.line});
+  }
   return config;
 }
 

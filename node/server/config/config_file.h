@@ -1,9 +1,8 @@
 // The configuration file's text taken apart: TOML, one value for each key, no sections. Whether the
 // keys exist and what the values mean, node/server/config says.
 //
-// Files were once read by a reader that took words without quotes (log-level = info), a key that
-// stands twice (the last one counts) and comments behind a semicolon. Where such a line has one
-// meaning it is still taken, with a warning; everything else that is no TOML is refused.
+// A value without quotes (log-level = info) is taken with a warning if it has only one meaning.
+// Everything else that is not TOML is refused.
 //
 // Pure.
 #pragma once

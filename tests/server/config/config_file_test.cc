@@ -23,7 +23,7 @@ TEST(ConfigFile, IsTomlAndKeepsWhatStandsInQuotes) {
       "data-dir = \"/srv/ssd #1\"\n"
       "segment-bytes = 67_108_864\n"
       "grpc-reflection = true\n"
-      "log-level = [\"warn\"]\n");
+      "log-level = \"warn\"\n");
   ASSERT_TRUE(config) << config.error();
   EXPECT_TRUE(config->warnings.empty());
   const std::map<std::string, std::string> expected{{"name", "n1"},
@@ -35,32 +35,34 @@ TEST(ConfigFile, IsTomlAndKeepsWhatStandsInQuotes) {
   EXPECT_EQ(config->settings.front().line, 3U);  // data-dir, in the order of keys
 }
 
-// What the reader before this one took, and has one meaning only.
-TEST(ConfigFile, OldFilesGoOnWorkingWithAWarning) {
+TEST(ConfigFile, UnquotedValuesAreTakenWithAWarning) {
   const auto config = parse_config_text(
-      "; a comment\n"
-      "[default]\n"
+      "# name = n0\n"
       "name = n1\n"
-      "data-dir = /var/lib/aspen  # on the big disk\n"
+      "data-dir = /srv/k\u00f6ln  # on the big disk\n"
       "listen-client = 0.0.0.0:2379\n"
-      "log-level = \"info\"\n"
       "segment-bytes = 64MiB\n"
       "heartbeat-interval =\n"
-      "grpc-reflection\n"
       "log-level = \"warn\"\n");
   ASSERT_TRUE(config) << config.error();
   const std::map<std::string, std::string> expected{{"name", "n1"},
-                                                    {"data-dir", "/var/lib/aspen"},
+                                                    {"data-dir", "/srv/k\u00f6ln"},
                                                     {"listen-client", "0.0.0.0:2379"},
                                                     {"segment-bytes", "64MiB"},
                                                     {"heartbeat-interval", ""},
-                                                    {"grpc-reflection", "true"},
                                                     {"log-level", "warn"}};
   EXPECT_EQ(values_of(*config), expected);
-  ASSERT_EQ(config->warnings.size(), 7U);
-  EXPECT_EQ(config->warnings[0], "line 3 is not valid TOML: write name = \"n1\"");
-  EXPECT_NE(config->warnings[6].find("line 10: 'log-level' is also set on line 6"),
-            std::string::npos);
+  ASSERT_EQ(config->warnings.size(), 5U);
+  EXPECT_EQ(config->warnings[0], "line 2 is not valid TOML: write name = \"n1\"");
+}
+
+TEST(ConfigFile, OtherDialectsAreRefusedWithTheirLine) {
+  for (const char* line : {"; a comment", ";name = n2", "name = \"n2\"", "name = n2", "[default]",
+                           "log-level = [\"warn\"]", "log-level = [warn]", "grpc-reflection"}) {
+    const auto config = parse_config_text("name = \"n1\"\n" + std::string(line) + "\n");
+    ASSERT_FALSE(config) << line;
+    EXPECT_EQ(config.error().rfind("line 2, column ", 0), 0U) << line << ": " << config.error();
+  }
 }
 
 TEST(ConfigFile, ValuesWithSeveralMeaningsAreRefusedWithTheirLine) {
@@ -78,13 +80,12 @@ TEST(ConfigFile, ValuesWithSeveralMeaningsAreRefusedWithTheirLine) {
   }
 }
 
-TEST(ConfigFile, CommentsInOldCodePagesDoNoHarmAndValuesAreRefused) {
-  const auto config = parse_config_text("# f\xfcr uns\nname = \"n#1\"  # M\xfcller\n");
-  ASSERT_TRUE(config) << config.error();
-  EXPECT_EQ(values_of(*config)["name"], "n#1");
-  const auto refused = parse_config_text("data-dir = \"/srv/k\xf6ln\"\n");
-  ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().find("save the file as UTF-8"), std::string::npos) << refused.error();
+TEST(ConfigFile, AnotherEncodingIsNamedAsTheCause) {
+  for (const char* text : {"# f\xfcr uns\nname = \"n1\"\n", "data-dir = \"/srv/k\xf6ln\"\n"}) {
+    const auto config = parse_config_text(text);
+    ASSERT_FALSE(config) << text;
+    EXPECT_NE(config.error().find("invalid utf-8"), std::string::npos) << config.error();
+  }
 }
 
 TEST(ConfigFile, AKeyOfOtherCharactersIsRefusedWithItsLine) {
