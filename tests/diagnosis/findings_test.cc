@@ -1,4 +1,5 @@
-// The checks that tests/interop/diagnose_test.py cannot stage on real processes, and the report.
+// The checks that tests/interop/cli/diagnose_test.py cannot stage on real processes, and the
+// report.
 #include "node/diagnosis/findings.h"
 
 #include <gtest/gtest.h>

@@ -15,7 +15,7 @@ import threading
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(HERE.parent / "interop"))
+sys.path.insert(0, str(HERE.parent / "support"))
 from cluster import http_get, wait_until  # noqa: E402
 from certificates import Certificates  # noqa: E402
 from s3_server import BUCKET, S3Server  # noqa: E402

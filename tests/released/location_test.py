@@ -2,12 +2,11 @@
 """A backup location that aspenctl 0.2.0 wrote stays usable for its cluster, and for a cluster that
 this aspenctl restored from it. A re-created cluster is refused there."""
 import os
-import pathlib
 import shutil
 import sys
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop"))
+import search_path  # noqa: E402, F401
 from aspenctl import expect  # noqa: E402
 from aspenctl_location_test import KEY_FILE, main  # noqa: E402
 import releases  # noqa: E402

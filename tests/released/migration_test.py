@@ -2,13 +2,12 @@
 """A migration that 0.5.0 began ends under these programs, and 0.5.0 keeps the fence of a migration
 that it finds in a snapshot. Exit status 77: the released programs are missing."""
 import os
-import pathlib
 import signal
 import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop"))
+import search_path  # noqa: E402, F401
 from aspenctl import Running, ask, expect, run  # noqa: E402
 from aspenctl_import_test import equal, following, import_etcd  # noqa: E402
 from cluster import Cluster  # noqa: E402

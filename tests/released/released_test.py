@@ -19,7 +19,7 @@ from unittest import mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(HERE.parent / "interop"))
+import search_path  # noqa: E402, F401
 import cluster as clusters  # noqa: E402
 import etcdctl  # noqa: E402
 import processes  # noqa: E402

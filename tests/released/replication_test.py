@@ -9,7 +9,7 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop"))
+import search_path  # noqa: E402, F401
 from aspenctl import Running, ask, expect, follow_into  # noqa: E402
 from aspenctl_prefix_test import fences, fill, pairs  # noqa: E402
 from auth_client import User  # noqa: E402

@@ -10,18 +10,15 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 import urllib.error
 import urllib.request
 
-# The scripts of tests/interop import this file through a symbolic link.
-sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
-import processes  # noqa: E402
-from certificates import Certificates  # noqa: E402
-from gateway_client import coded, post  # noqa: E402
-from ports import free_ports  # noqa: E402
+import processes
+from certificates import Certificates
+from gateway_client import coded, post
+from ports import free_ports
 
 START_WAIT_S = 60
 POLL_S = 0.02

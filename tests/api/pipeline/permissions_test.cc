@@ -1,5 +1,5 @@
 // Goal: every row of the table of operations is closed to a client without a login, and to a user
-// without the role root unless it says otherwise. tests/interop/auth_test.py covers the keys.
+// without the role root unless it says otherwise. tests/interop/auth/auth_test.py covers the keys.
 #include <gtest/gtest.h>
 
 #include <set>

@@ -1,4 +1,5 @@
-// The responses of STS and of container endpoints. Renewal is in tests/interop/aspenctl_s3_test.py.
+// The responses of STS and of container endpoints. Renewal is in
+// tests/interop/backup/aspenctl_s3_test.py.
 #include "node/backup/s3/credentials.h"
 
 #include <gtest/gtest.h>

@@ -13,12 +13,12 @@ import shutil
 import subprocess
 import sys
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.dirname(HERE))
-from auth_client import enable_auth  # noqa: E402
-from cluster import Cluster, ClusterError, EtcdCluster, processes, wait_until  # noqa: E402
-from verdict import must, need_programs, run_main, skip_without  # noqa: E402
+import search_path  # noqa: F401
+from auth_client import enable_auth
+from cluster import Cluster, ClusterError, EtcdCluster, processes, wait_until
+from verdict import must, need_programs, run_main, skip_without
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 STEPS = ("lock", "lead", "watch")
 STEPS_AGAIN = 5  # of each kind while a member is down
 LONG_STEPS_AGAIN = {"patroni": 2}  # each of its steps is a dozen requests

@@ -8,17 +8,15 @@ None of its code runs: the test sends what its source, that of lua-resty-http be
 Exit 77: there is no etcd 3.7.
 """
 import json
-import os
 import socket
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import etcdctl  # noqa: E402
-from auth_client import enable_auth  # noqa: E402
-from cluster import Cluster, EtcdCluster  # noqa: E402
-from gateway_client import coded  # noqa: E402
-from json_gateway_test import normal  # noqa: E402
-from verdict import run_main  # noqa: E402
+import search_path  # noqa: F401
+import etcdctl
+from auth_client import enable_auth
+from cluster import Cluster, EtcdCluster
+from gateway_client import coded
+from json_gateway_test import normal
+from verdict import run_main
 
 OLDEST_ETCD = (3, 4, 0)
 TIMEOUT_S = 30

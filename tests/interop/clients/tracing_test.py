@@ -6,7 +6,8 @@ import os
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.dirname(HERE), os.path.join(HERE, "..", "..", "operator", "crd")]
+sys.path.insert(0, os.path.join(HERE, "..", "..", "operator", "crd"))
+import search_path  # noqa: E402, F401
 import api_server  # noqa: E402
 from clients_test import python_packages, work_folder  # noqa: E402
 from cluster import Cluster, free_ports, wait_until  # noqa: E402

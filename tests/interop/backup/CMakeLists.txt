@@ -1,0 +1,12 @@
+aspen_python_test(aspenctl_backup_test LABEL interop NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_bucket_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_s3_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_follow_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_drill_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_location_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_key_test LABEL interop NEEDS aspen-node aspenctl)
+aspen_python_test(etcd_backup_test LABEL interop NEEDS aspen-node aspenctl)
+aspen_python_test(restored_watch_test LABEL interop NEEDS aspen-node aspenctl)
+aspen_python_test(backup_journal_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl)
+aspen_python_test(etcdctl_snapshot_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl
+  SCRIPT snapshot_test.py)

@@ -1,0 +1,1 @@
+../../support/search_path.py

@@ -1,0 +1,15 @@
+aspen_python_test(aspenctl_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_daily_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_members_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_log_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_watch_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_lock_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_shell_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(paused_lock_test LABEL interop NEEDS aspen-node aspenctl)
+aspen_python_test(actors_page_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
+  SCRIPT actors_test.py)
+aspen_python_test(usage_test LABEL interop NEEDS aspen-node aspenctl aspen-bench)
+aspen_python_test(diagnose_test LABEL interop NEEDS aspen-node aspenctl aspen-bench aspen_slow_sync)
+aspen_python_test(diagnose_report_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
+  SCRIPT diagnose_test.py report)
+aspen_python_test(refusals_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)

@@ -1,0 +1,6 @@
+aspen_python_test(aspenctl_import_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_prefix_test LABEL interop TIMEOUT 400 NEEDS aspen-node aspenctl)
+aspen_python_test(standby_test LABEL interop EXTENDED TIMEOUT 900 NEEDS aspen-node aspenctl)
+aspen_python_test(switchover_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl)
+aspen_python_test(standby_location_test LABEL interop TIMEOUT 400 NEEDS aspen-node aspenctl)
+aspen_python_test(apiserver_standby_test LABEL kube TIMEOUT 400 NEEDS aspen-node aspenctl)
