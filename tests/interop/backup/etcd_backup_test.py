@@ -101,6 +101,13 @@ def check_databases():
         assert "could not be read" in report("verify", shutil.copy(database, aspen.dir))["warning"]
 
 
+def check_commands_that_etcd_lacks(etcd):
+    for command in (["backup", "follow", os.path.join(etcd.dir, "backups")], ["standby", "status"],
+                    ["prefix", "list"], ["usage"]):
+        done = aspenctl.run(etcd.endpoints(), *command)
+        assert done.returncode == 1 and "must be Aspen 0.5.0 or newer" in done.stderr, done
+
+
 def main():
     etcdctl.command_line(against_etcd=False)
     if shutil.which(os.environ.get("ASPEN_ETCD", "etcd")) is None:
@@ -108,6 +115,7 @@ def main():
         return etcdctl.EXIT_SKIPPED
     with EtcdCluster(1) as etcd, Cluster(1) as aspen:
         etcd.bootstrap()
+        check_commands_that_etcd_lacks(etcd)
         lease = fill(etcd)
         file = os.path.join(aspen.dir, "etcd.db")
         ctl(etcd, "snapshot", "save", file)
