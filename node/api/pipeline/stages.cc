@@ -157,9 +157,10 @@ Result<void> admit(const RequestRef& request, RequestContext& context) {
 }
 
 std::vector<Stage> standard_stages(const Security& security) {
-  std::vector<Stage> stages{authenticate(security), require_known_policy, validate, admit};
-  if (security.policy != nullptr)
-    stages.back() = std::bind_front(admit_with_fencing, std::cref(*security.policy));
+  const Stage authorize = security.policy == nullptr
+                              ? Stage(admit)
+                              : std::bind_front(admit_with_fencing, std::cref(*security.policy));
+  std::vector<Stage> stages{authenticate(security), require_known_policy, validate, authorize};
   if (security.rate_limiter != nullptr) stages.push_back(limit_rate(*security.rate_limiter));
   return stages;
 }

@@ -12,6 +12,7 @@
 #include "node/api/pipeline/footprint.h"
 #include "node/api/pipeline/operations.h"
 #include "node/kv/errors.h"
+#include "tests/contract/clocks.h"
 
 namespace aspen::pipeline {
 namespace {
@@ -67,6 +68,33 @@ TEST_F(Chain, OnlyWritesHaveASizeLimit) {
   range.key = large;
   EXPECT_EQ(outcome(range).code, Code::ok);
   EXPECT_EQ(outcome(kv::TxnRequest{{}, {{range}}, {}}).code, Code::ok);
+}
+
+// The position of the first stage that refuses the request.
+std::size_t refusing_stage(const std::vector<Stage>& stages, const kv::Request& request) {
+  RequestContext context;
+  std::size_t at = 0;
+  while (at < stages.size() && stages[at](&request, context)) ++at;
+  return at;
+}
+
+// Otherwise a check that is added to the list would be missing from every real server.
+TEST(StandardStages, TheCheckOfFencesReplacesNoOtherStageThanAdmit) {
+  const auth::Fence hidden{"shop/", auth::Fence::State::restoring, auth::hiding_token_bits};
+  auth::PolicyBoard board;
+  board.publish(auth::Fencing{.fences = std::make_shared<auth::Fences>(auth::Fences{{hidden}})});
+  const ManualClock clock;
+  const std::vector<Stage> plain = standard_stages();
+  const std::vector<Stage> fenced = standard_stages({.policy = &board, .clock = &clock});
+  ASSERT_EQ(fenced.size(), plain.size());
+  const std::size_t admit_at = refusing_stage(plain, kv::LeaseClockRequest{});
+  ASSERT_LT(admit_at, plain.size());
+  EXPECT_EQ(refusing_stage(fenced, kv::LeaseClockRequest{}), admit_at);
+  kv::RangeRequest range;
+  range.key = "shop/k";
+  const kv::TxnRequest read{{}, {{range}}, {}};
+  EXPECT_EQ(refusing_stage(plain, read), plain.size());
+  EXPECT_EQ(refusing_stage(fenced, read), admit_at);
 }
 
 // The replica's own commands have no row, so no client can get one proposed.
