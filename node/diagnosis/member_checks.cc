@@ -85,6 +85,15 @@ std::string certificates_ending(const Survey& survey, UnixSeconds time) {
   return text;
 }
 
+bool is_outdated(const MemberSurvey& member) {
+  const std::string minor = member.version.substr(0, 4);
+  return minor == "0.1." || minor == "0.2." || minor == "0.3." || minor == "0.4.";
+}
+
+bool refuses_outdated(const MemberSurvey& member) {
+  return !member.version.empty() && !is_outdated(member) && !member.version.starts_with("0.5.");
+}
+
 }  // namespace
 
 void check_leader(const Survey& survey, Findings& out) {
@@ -301,6 +310,13 @@ void check_versions(const Survey& survey, Findings& out) {
     if (member.answered) by_version[member.version].push_back(member.name);
   }
   if (by_version.size() < 2) return;
+  const std::string outdated = names_where(survey, is_outdated);
+  if (!outdated.empty() && std::ranges::any_of(survey.members, refuses_outdated)) {
+    return out.push_back({"mixed_versions", Severity::critical,
+                          "Members older than 0.5.0 cannot connect to those of 0.6.0 or newer.",
+                          "A release older than 0.5.0 runs on " + outdated + ".",
+                          "Roll to 0.5.0 first, or stop all members and upgrade them together."});
+  }
   std::vector<std::string> parts;
   parts.reserve(by_version.size());
   for (const auto& [version, names] : by_version)

@@ -236,10 +236,6 @@ struct TagEntry {
 
 // Built at compile time: an assertion that fails here fails the build.
 constexpr auto entries_by_tag = [] {
-  // Builds exist that announce formats up to 3 and know no tag above 11. They would claim a new
-  // command of such a format, and stop when they apply it.
-  constexpr std::uint8_t announced_format_max = 3;
-  constexpr std::uint8_t announced_tag_max = 11;
   std::array<TagEntry, UINT8_MAX + 1> entries{};
   entries[wide_txn_tag] = {command_format_large, read_wide_txn};
   entries[long_name_tag] = {9, read_as<AuthRequest>};
@@ -249,8 +245,6 @@ constexpr auto entries_by_tag = [] {
   entries[whole_fenced_txn_tag] = {10, read_as<FencedTxnRequest>};
   const auto add = [&entries]<class R>(const Row<R>& row) {
     ASPEN_ASSERT(row.tag != tag_none && row.tag != caller_tag && entries[row.tag].format == 0);
-    static_assert(row_of<R>.tag <= announced_tag_max || row_of<R>.format > announced_format_max,
-                  "a new command needs a new format: see newest_command_format");
     entries[row.tag] = {row.format, read_as<R>};
   };
   std::apply([&add](const auto&... rows) { (add(rows), ...); }, command_rows);

@@ -7,7 +7,6 @@
 
 #include <array>
 #include <cstdint>
-#include <optional>
 #include <string_view>
 
 namespace aspen {
@@ -25,9 +24,6 @@ class Authenticator {
   virtual ~Authenticator() = default;
   // HMAC-SHA256 of `message` under the secret.
   [[nodiscard]] virtual Digest mac(std::string_view message) const = 0;
-  // The same under the secret as earlier releases read it from the same file, if that differs: a
-  // byte order mark and blanks at the end belong to it there.
-  [[nodiscard]] virtual std::optional<Digest> former_mac(std::string_view) const { return {}; }
   // Takes the same time whatever the digests hold.
   [[nodiscard]] virtual bool equal(const Digest& a, const Digest& b) const = 0;
   // False if the secret is blank.

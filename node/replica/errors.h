@@ -25,6 +25,11 @@ inline constexpr Error error_overloaded{Code::overloaded, "etcdserver: too many 
 inline constexpr Error error_no_space{Code::no_space, "etcdserver: mvcc: database space exceeded"};
 inline constexpr Error error_malformed{Code::invalid_argument,
                                        "the proposed bytes are not an encoded kv::Request"};
+// A member lacks the command's format, or has not announced it.
+inline constexpr Error error_older_member{
+    Code::failed_precondition,
+    "etcdserver: not capable: this request needs release 0.6.0 or newer on every member: finish "
+    "the rolling upgrade, and start or remove the members that are down"};
 // A read, or a write that nobody was told of.
 inline constexpr Error error_late{Code::deadline_before_send, "etcdserver: request timed out"};
 inline constexpr Error error_no_leader{Code::no_leader, "etcdserver: no leader"};

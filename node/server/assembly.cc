@@ -28,9 +28,6 @@
 
 namespace aspen {
 
-static_assert(kv::newest_command_format != wire::provenance_format,
-              "builds announce this number without the command: take one above announced_format");
-
 namespace {
 
 constexpr std::size_t consensus_worker = 0;
@@ -332,6 +329,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   cluster::NodeServerOptions server_options;
   server_options.unanswered_hint = unanswered_hint();
   server_options.format = replica::announced_format;
+  server_options.floor = {replica::oldest_peer_format, replica::outdated_peer_advice};
   server_options.listen_address = listeners.peer.empty() ? "" : listeners.peer.front();
   const auto spawned_links = system->spawn<cluster::NodeServer>(
       permanent("links"),

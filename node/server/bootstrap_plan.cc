@@ -159,8 +159,10 @@ LogId announced_origin(const config::InitialCluster& initial, const Replies& rep
   return {};
 }
 
-// Safety: release 0.3.0 announces no origin. But its configuration entry is the origin until it has
-// a leader, and for that it needs one of the majority that acknowledged a later write in etcd.
+// Safety: the origin is unknown if no probe has brought it yet, or if the cluster's data
+// directories do not record it (those converted by release 0.3.0). But the configuration entry is
+// the origin until there is a leader, and that needs one of the majority that acknowledged a later
+// write in etcd.
 std::string join_refusal(const config::InitialCluster& initial, const wire::Assign& assign,
                          LogId origin) {
   ASPEN_ASSERT(initial.etcd.has_value());

@@ -20,7 +20,7 @@ struct Control {
   std::uint64_t sequence = 0;  // unique in that boot
   std::uint32_t wait_ms = 0;   // how long the sender waits for the answer
   std::variant<membership::Change, membership::TransferRequest> what;
-  // Auth is enabled at the sender, and the caller may do this. Older releases never meet it.
+  // Auth is enabled at the sender, and the caller may do this.
   bool authorized = false;
   friend bool operator==(const Control&, const Control&) = default;
 };

@@ -9,21 +9,19 @@ namespace aspen::wire {
 namespace {
 
 constexpr std::uint8_t digest_format = 1;
-constexpr std::uint8_t kind_question = 1;
+// Kinds 1 and 3 are retired.
 constexpr std::uint8_t kind_answer = 2;
-constexpr std::uint8_t kind_outvoted = 3;
 constexpr std::uint8_t kind_wanted = 4;
 constexpr std::uint8_t kind_promised = 5;
-constexpr std::uint8_t kind_provenance_question = 6;
+constexpr std::uint8_t kind_question = 6;
 constexpr std::uint8_t kind_provenance_answer = 7;
-constexpr std::uint8_t kind_independently_outvoted = 8;
+constexpr std::uint8_t kind_outvoted = 8;
 constexpr std::uint8_t kind_scrub_progress = 9;
 
 struct PutDigestMessage {
   Writer& out;
   void operator()(const DigestQuestion& m) const {
-    out.u8(m.asks_provenance ? kind_provenance_question : kind_question);
-    out.u64(m.number).u64(static_cast<std::uint64_t>(m.part.revision));
+    out.u8(kind_question).u64(m.number).u64(static_cast<std::uint64_t>(m.part.revision));
     out.varint(m.part.keys_max).varint(m.part.bytes_max).bytes(m.part.from);
   }
   void operator()(const DigestAnswer& m) const {
@@ -33,9 +31,7 @@ struct PutDigestMessage {
     if (m.digest) out.u64(m.digest->sum).varint(m.digest->keys).bytes(m.digest->next);
     if (known) out.u64(m.digest ? m.provenance : static_cast<std::uint64_t>(m.reached));
   }
-  void operator()(const StateOutvoted& m) const {
-    out.u8(m.by_independent_states ? kind_independently_outvoted : kind_outvoted);
-  }
+  void operator()(const StateOutvoted&) const { out.u8(kind_outvoted); }
   void operator()(const SnapshotWanted& m) const { out.u8(kind_wanted).u64(m.at_least.value); }
   void operator()(const SnapshotPromised&) const { out.u8(kind_promised); }
   void operator()(const ScrubProgress& m) const {
@@ -56,9 +52,8 @@ std::string get_key(Reader& in) {
   return std::string(key);
 }
 
-DigestQuestion get_question(Reader& in, std::uint8_t kind) {
+DigestQuestion get_question(Reader& in) {
   DigestQuestion m;
-  m.asks_provenance = kind == kind_provenance_question;
   m.number = in.u64();
   m.part.revision = static_cast<kv::Revision>(in.u64());
   m.part.keys_max = in.varint();
@@ -132,12 +127,12 @@ Result<DigestMessage> decode_digest(const Bytes& bytes) {
   }
   const std::uint8_t kind = in.u8();
   DigestMessage message;
-  if (kind == kind_question || kind == kind_provenance_question) {
-    message = get_question(in, kind);
+  if (kind == kind_question) {
+    message = get_question(in);
   } else if (kind == kind_answer || kind == kind_provenance_answer) {
     message = get_answer(in, kind);
-  } else if (kind == kind_outvoted || kind == kind_independently_outvoted) {
-    message = StateOutvoted{kind == kind_independently_outvoted};
+  } else if (kind == kind_outvoted) {
+    message = StateOutvoted{};
   } else if (kind == kind_scrub_progress) {
     message = get_scrub_progress(in);
   } else if (kind == kind_wanted) {

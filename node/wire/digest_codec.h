@@ -20,12 +20,6 @@
 
 namespace aspen::wire {
 
-// From this format on (see understood_format), a node tells copies from independent states. Older
-// nodes drop what is marked with it below as malformed.
-inline constexpr std::uint8_t provenance_format = 6;
-// From this format on, a node sets DigestAnswer::reached.
-inline constexpr std::uint8_t reached_format = 9;
-
 // Where a member's state comes from: one of these, or the number of an unverified copy.
 using Provenance = std::uint64_t;
 inline constexpr Provenance independent_state = 0;
@@ -34,23 +28,20 @@ inline constexpr Provenance unknown_provenance = UINT64_MAX;
 struct DigestQuestion {
   std::uint64_t number = 0;  // the leader's; the answer has the same
   kv::DigestRequest part;
-  bool asks_provenance = false;  // provenance_format
   friend bool operator==(const DigestQuestion&, const DigestQuestion&) = default;
 };
 struct DigestAnswer {
   std::uint64_t number = 0;
   std::uint64_t spent_us = 0;
-  std::optional<kv::Digest> digest;            // none: this member cannot say
-  Provenance provenance = unknown_provenance;  // provenance_format
+  std::optional<kv::Digest> digest;  // none: this member cannot say
+  Provenance provenance = unknown_provenance;
   // Without a digest: the member's revision with all committed entries applied. If that is below
-  // the part's, some member has diverged. 0: unknown. provenance_format; 0.4.0 ignores it.
+  // the part's, some member has diverged. 0: unknown.
   kv::Revision reached = 0;
   friend bool operator==(const DigestAnswer&, const DigestAnswer&) = default;
 };
-// Release 0.2.0 drops the three that follow as malformed.
-// From the leader: a majority of the members has other data than the receiver.
+// From the leader: a majority of the independent states has other data than the receiver.
 struct StateOutvoted {
-  bool by_independent_states = false;  // provenance_format
   friend bool operator==(const StateOutvoted&, const StateOutvoted&) = default;
 };
 struct SnapshotWanted {
@@ -62,7 +53,6 @@ struct SnapshotPromised {
   friend bool operator==(const SnapshotPromised&, const SnapshotPromised&) = default;
 };
 // From the leader: how far the comparison is, so that the next leader resumes it.
-// provenance_format.
 struct ScrubProgress {
   using States = std::map<NodeId, Provenance>;
   Term term{};

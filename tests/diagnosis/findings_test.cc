@@ -85,6 +85,20 @@ TEST(Findings, CriticalOnesComeFirstAndThenCausesBeforeSymptoms) {
             "cpu_throttling lagging_member certificate_expiry stale_backup mixed_versions");
 }
 
+TEST(Findings, AMemberThatTheOthersRefuseForItsReleaseIsNamed) {
+  Survey survey = healthy();
+  survey.members[1].version = "0.5.0";
+  EXPECT_EQ(diagnose(survey).at(0).severity, Severity::warning);
+  for (const char* version : {"0.6.0", "0.10.0", "1.0.0"}) {
+    survey.members[1].version = version;
+    const Finding finding = diagnose(survey).at(0);
+    EXPECT_EQ(finding.severity, Severity::critical);
+    EXPECT_EQ(finding.evidence, "A release older than 0.5.0 runs on alpha.");
+  }
+  survey.members[0].version = "0.5.0";
+  EXPECT_EQ(diagnose(survey).at(0).severity, Severity::warning);
+}
+
 TEST(Findings, AMemberThatItsPeersHearIsNotDown) {
   Survey survey = healthy();
   survey.members[1].answered = false;

@@ -11,6 +11,8 @@ set_tests_properties(released_data_test released_roll_test released_jobs_test re
                      PROPERTIES RESOURCE_LOCK released_ports)
 aspen_python_test(released_join_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT join_test.py)
+aspen_python_test(released_old_member_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
+  SCRIPT old_member_test.py)
 aspen_python_test(released_location_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT location_test.py)
 aspen_python_test(released_replication_test LABEL interop EXTENDED TIMEOUT 600

@@ -17,8 +17,6 @@ TEST(DigestCodec, WhatWasSaidComesBack) {
       DigestAnswer{8, 0, std::nullopt},
       DigestAnswer{.number = 8, .digest = std::nullopt, .reached = 41},
       StateOutvoted{},
-      StateOutvoted{true},
-      DigestQuestion{7, question.part, true},
       DigestAnswer{7, 1, answer.digest, independent_state},
       ScrubProgress{Term(2), "m", 9, {NodeId(1)}, {{NodeId(2), 0}}, {{NodeId(3), 7}}, 60},
       SnapshotWanted{Index(9)},
@@ -28,6 +26,12 @@ TEST(DigestCodec, WhatWasSaidComesBack) {
     ASSERT_TRUE(decoded.has_value());
     EXPECT_EQ(*decoded, message);
   }
+}
+
+// With other kinds, a member of 0.5.0 would decline the question and repair nothing.
+TEST(DigestCodec, TheKindsAreThoseOfTheOldestPeer) {
+  EXPECT_EQ(encode(question).view().substr(0, 2), "\x01\x06");
+  EXPECT_EQ(encode(StateOutvoted{}).view(), "\x01\x08");
 }
 
 // Goal: no member makes another one work without bound.

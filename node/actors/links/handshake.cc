@@ -156,9 +156,7 @@ Digest Handshake::digest(LinkRole sender) const {
   std::string message(sender == LinkRole::dialler ? dialler_label : acceptor_label);
   message += transcript_;
   if (const StreamIdentity* proved = identity(); proved != nullptr) message += proved->binding();
-  const std::optional<Digest> former =
-      former_secret_ ? world_.authenticator.former_mac(message) : std::nullopt;
-  return former ? *former : world_.authenticator.mac(message);
+  return world_.authenticator.mac(message);
 }
 
 const StreamIdentity* Handshake::identity() const {
@@ -283,12 +281,7 @@ void Handshake::on_proof(const wire::Frame& frame, std::string& out) {
   ASPEN_ASSERT(peer_.has_value());
   const LinkRole sender = setup_.role == LinkRole::dialler ? LinkRole::acceptor : LinkRole::dialler;
   const Result<wire::Proof> proof = wire::decode_proof(frame.meta);
-  const auto proves = [&] {
-    return proof && world_.authenticator.equal(proof->digest, digest(sender));
-  };
-  // One who is dialled answers in kind; each of two members dials the other.
-  former_secret_ = setup_.role == LinkRole::acceptor && !proves();
-  if (!proves()) {
+  if (!proof || !world_.authenticator.equal(proof->digest, digest(sender))) {
     return refuse(
         refused(LinkError::unauthenticated, NodeId(),
                 setup_.address +
@@ -297,7 +290,9 @@ void Handshake::on_proof(const wire::Frame& frame, std::string& out) {
   }
   peer_proved_ = true;
   if (setup_.role == LinkRole::acceptor) send_proof(out);
+  // The identity comes first: an emptied node must learn from an old member too that it was one.
   Refusal refusal = check_identity();
+  if (refusal.error == LinkError::none) refusal = check_format();
   if (refusal.error != LinkError::none) return refuse(std::move(refusal), out);
   phase_ = Phase::proven;
 }
@@ -333,6 +328,23 @@ Refusal Handshake::check_identity() const {
         peer.self.id, setup_.address + " sent a request for another cluster");
   }
   return setup_.expected.value != 0 ? check_dialled(peer) : check_unexpected(peer);
+}
+
+Refusal Handshake::check_format() const {
+  ASPEN_ASSERT(peer_.has_value());
+  if (peer_->format_max >= world_.floor.format) return {};
+  // A request carries no node id, so the member is found by its incarnation.
+  const auto member = std::ranges::find_if(world_.members.members, [this](const Member& each) {
+    return each.peer.incarnation == peer_->self.incarnation;
+  });
+  const bool known = member != world_.members.members.end();
+  const std::string name = peer_->name.empty() ? "the node" : "node " + peer_->name;
+  const std::string who = known ? "member " + member_text(*member) : name + " at " + setup_.address;
+  Refusal refusal = refused(LinkError::newer_format, known ? member->peer.id : NodeId(),
+                            who + " " + world_.floor.advice);
+  refusal.outdated = true;
+  if (setup_.use == LinkUse::member) refusal.about = Refusal::About::membership;
+  return refusal;
 }
 
 bool Handshake::other_cluster(const wire::Hello& peer) const {

@@ -60,6 +60,7 @@ struct Refusal {
   Error reason;      // its text says what to do
   std::string text;  // the reason with names, for the log
   About about = About::peer;
+  bool outdated = false;  // the peer is below the FormatFloor; reason.detail is its member id, or 0
 };
 
 struct HandshakeSetup {
@@ -71,6 +72,12 @@ struct HandshakeSetup {
   wire::Nonce nonce{};  // fresh for every handshake
 };
 
+// Peers that announce less than `format` get no link, neither as members nor for a request.
+struct FormatFloor {
+  std::uint8_t format = 0;
+  const char* advice = "";  // a literal; it follows the peer's name in the refusal
+};
+
 // What outlives the handshake; the membership may change meanwhile.
 struct HandshakeWorld {
   const LocalIdentity& self;
@@ -79,6 +86,7 @@ struct HandshakeWorld {
   const Stream* stream = nullptr;                 // that carries it; null: one without identity
   bool open = false;                              // any node with the secret may become a member
   std::uint8_t format = wire::understood_format;  // that this node announces
+  FormatFloor floor = {};
 };
 
 class Handshake {
@@ -125,6 +133,7 @@ class Handshake {
   [[nodiscard]] Refusal check_certificate(const std::string& address, const std::string& name,
                                           NodeId about) const;
   [[nodiscard]] Refusal check_identity() const;
+  [[nodiscard]] Refusal check_format() const;
   [[nodiscard]] bool other_cluster(const wire::Hello& peer) const;
   [[nodiscard]] Refusal check_dialled(const wire::Hello& peer) const;
   [[nodiscard]] Refusal check_unexpected(const wire::Hello& peer) const;
@@ -137,7 +146,6 @@ class Handshake {
   std::string transcript_;  // the dialler's hello frame, then the acceptor's
   Refusal refusal_;
   bool peer_proved_ = false;
-  bool former_secret_ = false;  // the dialler is of a release that reads the file in another way
 };
 
 // An error frame that says so, appended to `out`.

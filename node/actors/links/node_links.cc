@@ -48,6 +48,7 @@ Link& NodeServer::add_link(std::unique_ptr<Stream> stream, HandshakeSetup setup)
   HandshakeWorld world{deps_.memory.identity, deps_.memory.members, deps_.authenticator,
                        stream.get(), deps_.memory.open.members != nullptr};
   world.format = options_.format;
+  world.floor = options_.floor;
   const std::string address = setup.address;
   auto link = std::make_unique<Link>(
       Link::Start{number, std::move(stream), Handshake(world, std::move(setup)), now_}, *this);
@@ -414,7 +415,8 @@ void NodeServer::refuse_link(Link& link, const Refusal& why) {
   if (link.phase() != Link::Phase::ready) {
     Refusal told = why;
     if (!told.text.empty() && dial_unanswered(link, why)) told.text += options_.unanswered_hint;
-    report(told, link.member);
+    // One report for an outdated member, whichever side dials and for whatever use.
+    report(told, why.outdated && why.reason.detail != 0 ? NodeId(why.reason.detail) : link.member);
   }
   drop_link(link, why);
 }

@@ -75,7 +75,7 @@ void NodeServer::fail_request(LinkNumber link, const Refusal& why) {
   if (found == requests_.end()) return;
   Request request = std::move(found->second);
   requests_.erase(found);
-  Error error = why.reason;
+  Error error = why.outdated ? fail(why.reason.code, why.text).value() : why.reason;
   ASPEN_ASSERT(error.code != Code::ok);
   if (!request.assign.has_value()) {
     // This node itself was at the address.

@@ -47,6 +47,7 @@ struct NodeServerOptions {
   Duration down_after = std::chrono::milliseconds(125);
   // Added to the report of a dial that nobody answered: what to check with this transport.
   std::string unanswered_hint = {};
+  FormatFloor floor = {};
 };
 
 // All outlive the actor.

@@ -28,10 +28,6 @@ inline constexpr std::uint8_t frame_format = 1;
 // Messages between nodes and commands (kv::newest_command_format) share this numbering: whatever is
 // new takes a number above both. This is the newest number that the messages took.
 inline constexpr std::uint8_t understood_format = 3;
-// From this format on, a node answers a DigestQuestion.
-inline constexpr std::uint8_t digest_question_format = 2;
-// From this format on, a node's HashKV covers the keys at a revision; before it, their history.
-inline constexpr std::uint8_t hash_of_keys_format = 3;
 inline constexpr std::size_t frame_header_bytes = 24;
 inline constexpr std::size_t frame_bytes_max =
     frame_header_bytes + limits::frame_meta_bytes_max + limits::frame_payload_bytes_max;

@@ -21,14 +21,6 @@ constexpr Duration request_timeout = std::chrono::seconds(5);
 // A delete of any size is answered when it is done; a client with a shorter timeout just leaves.
 constexpr Duration erase_timeout = std::chrono::minutes(10);
 
-constexpr const char* older_member_limits =
-    "etcdserver: a member of an older release accepts at most 1.5 MiB and 128 operations in a "
-    "request: upgrade all members first";
-constexpr const char* older_member =
-    "etcdserver: not capable: a member runs an older release: finish the rolling upgrade, and "
-    "start "
-    "or remove the members that are down";
-
 class CheckpointReader final : public SnapshotReader {
  public:
   CheckpointReader(std::shared_ptr<const replica::Checkpoint> checkpoint,
@@ -186,15 +178,6 @@ void ReplicaBackend::propose(const kv::Request& request, const RequestContext& c
     return done(tl::unexpected<Error>(kv::errors::request_too_large));
   }
   traits.format = kv::command_format_of(encoded.view());
-  if (traits.format >= kv::command_format_large) {
-    const char* advice =
-        traits.format == kv::command_format_large ? older_member_limits : older_member;
-    done = [advice, done = std::move(done)](Result<Reply<kv::Response>>&& reply) {
-      if (!reply && reply.error() == kv::errors::not_capable)
-        reply = fail(Code::failed_precondition, advice);
-      done(std::move(reply));
-    };
-  }
   const auto* compact = std::get_if<kv::CompactRequest>(&request);
   const bool physical = compact != nullptr && compact->physical;
   parts_.raft.ask_from_outside(replica::Propose{std::move(encoded), context.deadline, physical,
@@ -227,7 +210,7 @@ void ReplicaBackend::disarm_no_space(const kv::AlarmRequest& request, const Requ
 }
 
 // A delete that is too large for one step is proposed again as an EraseRequest, which has no size
-// limit, returns no previous values and needs a newer format.
+// limit and returns no previous values.
 void ReplicaBackend::delete_range(const kv::Request& request, const RequestContext& context,
                                   Done<kv::Response> done) {
   const auto& range = std::get<kv::DeleteRangeRequest>(request);
@@ -239,11 +222,7 @@ void ReplicaBackend::delete_range(const kv::Request& request, const RequestConte
     if (sender.client_wait.deadline != Instant::never()) {
       sender.deadline = std::max(sender.deadline, sender.client_wait.deadline);
     }
-    propose(erase, sender, [done](Result<Reply<kv::Response>>&& again) {
-      const bool unknown = !again && again.error() == kv::errors::not_capable;
-      if (unknown) again = tl::unexpected<Error>(kv::errors::change_too_large);
-      done(std::move(again));
-    });
+    propose(erase, sender, std::move(done));
   };
   propose(request, context, std::move(retry));
 }

@@ -9,15 +9,9 @@
 #include "node/api/pipeline/known_policy.h"
 #include "node/api/pipeline/replica_backend.h"
 #include "node/auth/errors.h"
-#include "node/kv/errors.h"
 
 namespace aspen::pipeline {
 namespace {
-
-constexpr Error older_members{
-    Code::failed_precondition,
-    "etcdserver: not capable: users and roles need every member to run a release that has them: "
-    "finish the rolling upgrade, and start or remove the members that are down"};
 
 // etcdctl gives a login two seconds, in which it must also reach another member.
 constexpr Duration catch_up_timeout = std::chrono::seconds(1);
@@ -95,7 +89,7 @@ void ReplicaBackend::propose_auth(auth::Change&& change, const RequestContext& c
                                   const Done<AuthChanged>& done) {
   propose(kv::AuthRequest{std::move(change)}, context, [done](Result<Reply<kv::Response>>&& reply) {
     if (reply) return done(Reply<AuthChanged>{reply->header, {}});
-    done(tl::unexpected(reply.error() == kv::errors::not_capable ? older_members : reply.error()));
+    done(tl::unexpected(reply.error()));
   });
 }
 

@@ -17,16 +17,12 @@ namespace aspen::net::tls {
 
 namespace {
 
-std::string former_secret_of(const std::string& bytes) {
-  return bytes.substr(0, bytes.find_last_not_of("\r\n") + 1);
-}
-
 // What people see when they open the file, so that one secret is the same however it was saved.
 // Random bytes are taken as they are, but for line ends behind them.
 std::string secret_of(const std::string& bytes) {
   const Result<std::string> text = decode_written_text(bytes);
   if (text && is_readable(*text)) return std::string(without_trailing_blanks(*text));
-  return former_secret_of(bytes);
+  return bytes.substr(0, bytes.find_last_not_of("\r\n") + 1);
 }
 
 // Editors save letters beyond ASCII in several ways. Random bytes nearly always hold controls, too.
@@ -53,12 +49,10 @@ bool is_exposed_secret(const std::string& path, const struct stat& status) {
 
 }  // namespace
 
-HmacAuthenticator::HmacAuthenticator(std::string secret, std::string former)
-    : secret_(std::move(secret)), former_(std::move(former)) {}
+HmacAuthenticator::HmacAuthenticator(std::string secret) : secret_(std::move(secret)) {}
 
 HmacAuthenticator::~HmacAuthenticator() {
   OPENSSL_cleanse(secret_.data(), secret_.size());
-  OPENSSL_cleanse(former_.data(), former_.size());
 }
 
 Result<HmacAuthenticator::Loaded> HmacAuthenticator::load(const std::string& path) {
@@ -66,8 +60,6 @@ Result<HmacAuthenticator::Loaded> HmacAuthenticator::load(const std::string& pat
   Result<std::string> bytes = platform::posix::read_written_bytes(path, 2 * secret_bytes_max + 16);
   if (!bytes) return tl::unexpected(bytes.error());
   std::string secret = secret_of(*bytes);
-  std::string former = former_secret_of(*bytes);
-  if (former == secret) former.clear();
   OPENSSL_cleanse(bytes->data(), bytes->size());
   if (secret.size() < secret_bytes_min) {
     return fail(Code::invalid_argument, "the secret must be at least 16 bytes long", secret.size());
@@ -85,7 +77,7 @@ Result<HmacAuthenticator::Loaded> HmacAuthenticator::load(const std::string& pat
         " contains non-ASCII characters, which editors encode in different ways: if peer "
         "authentication fails, use only ASCII letters and digits");
   }
-  loaded.authenticator = std::make_unique<HmacAuthenticator>(std::move(secret), std::move(former));
+  loaded.authenticator = std::make_unique<HmacAuthenticator>(std::move(secret));
   struct stat status = {};
   const int stated = ::stat(path.c_str(), &status);
   if (stated == 0 && is_exposed_secret(path, status)) {
@@ -101,11 +93,6 @@ Result<HmacAuthenticator::Loaded> HmacAuthenticator::load(const std::string& pat
 
 Digest HmacAuthenticator::mac(std::string_view message) const {
   return crypto::hmac_sha256(secret_, message);
-}
-
-std::optional<Digest> HmacAuthenticator::former_mac(std::string_view message) const {
-  if (former_.empty()) return std::nullopt;
-  return crypto::hmac_sha256(former_, message);
 }
 
 bool HmacAuthenticator::equal(const Digest& a, const Digest& b) const {

@@ -20,9 +20,8 @@ inline constexpr std::size_t secret_bytes_max = 4096;
 
 class HmacAuthenticator final : public Authenticator {
  public:
-  // An empty secret is one that everybody knows. `former`: for former_mac(), empty if it is the
-  // same.
-  explicit HmacAuthenticator(std::string secret, std::string former = {});
+  // An empty secret is one that everybody knows.
+  explicit HmacAuthenticator(std::string secret);
   ~HmacAuthenticator() override;
   HmacAuthenticator(const HmacAuthenticator&) = delete;
   HmacAuthenticator& operator=(const HmacAuthenticator&) = delete;
@@ -39,13 +38,11 @@ class HmacAuthenticator final : public Authenticator {
   [[nodiscard]] static Result<Loaded> load(const std::string& path);
 
   [[nodiscard]] Digest mac(std::string_view message) const override;
-  [[nodiscard]] std::optional<Digest> former_mac(std::string_view message) const override;
   [[nodiscard]] bool equal(const Digest& a, const Digest& b) const override;
   [[nodiscard]] bool secret() const override { return !is_blank_secret(secret_); }
 
  private:
   std::string secret_;
-  std::string former_;
 };
 
 }  // namespace aspen::net::tls

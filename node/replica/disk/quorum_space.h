@@ -1,8 +1,7 @@
 // The disk space of all members, as they report it, and what follows for a put. The leader admits
 // only what a quorum can store: a put that cannot commit blocks every later entry, deletes too.
 //
-// A member of release 0.4.0 or older does not report. It never makes the leader refuse a put, and
-// nothing is concluded from its space.
+// A member that has not reported yet never makes the leader refuse a put.
 //
 // Owner: the RaftActor. Bounds: a report for each member; positions_max positions of the log.
 #pragma once
@@ -50,7 +49,7 @@ class QuorumSpace {
   // Sends this member's report to the others if that is due, and judges all reports again.
   void report(NodeId self, const wire::SpaceReport& own);
   void reported(NodeId member, const wire::SpaceReport& report);
-  // The member may have restarted, and as another release.
+  // The member may have restarted.
   void linked(NodeId member);
   // This member was elected, or an input has changed.
   void judge();

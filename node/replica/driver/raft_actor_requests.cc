@@ -1,7 +1,6 @@
 // What clients of this node and other nodes ask for, on its way to the object that it concerns.
 #include <utility>
 
-#include "node/actors/wire/frame.h"
 #include "node/kv/command.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/errors.h"
@@ -64,12 +63,6 @@ void RaftActor::on(LocalRead&& message, ReadResponder&& responder, Context&) noe
   const std::optional<Error> refused = place_.refusal(message.deadline, consensus_.now());
   if (refused) return responder.fail(*refused);
   if (answer_without_state(message.operation, responder)) return;
-  if (auto* hash = std::get_if<HashKvRead>(&message.operation); hash && consensus_.core) {
-    // People compare the hashes of members, so all hash alike during a rolling upgrade.
-    const PeerFormats::Support support = ports_.memory->peer_formats.support(
-        consensus_.core->config(), place_.identity.self.id, wire::hash_of_keys_format);
-    hash->history = support == PeerFormats::Support::missing;
-  }
   reads_.add_local(std::move(message), std::move(responder));
 }
 

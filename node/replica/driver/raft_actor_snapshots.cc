@@ -13,8 +13,6 @@
 namespace aspen::replica {
 
 namespace {
-// Release 0.3.0 introduced both this format and the sender's audit.
-constexpr std::uint8_t audited_snapshots_format = kv::command_format_large;
 // The sender may have to make another checkpoint first.
 constexpr Duration next_offer_timeout = std::chrono::seconds(30);
 constexpr Duration overtaken_log_interval = std::chrono::seconds(30);
@@ -100,8 +98,6 @@ void RaftActor::on(SnapshotReceived&& message, Context&) noexcept {
   }
   // Safety: a snapshot holds committed state only, so it may come from a former leader.
   message.needed = needs_snapshot_ || repair_.active() || stalled();
-  message.audited =
-      ports_.memory->peer_formats.understands(message.from.id, audited_snapshots_format);
   if (repair_.active()) repair_.receiving(message.from.id);
   message.applied = repair_.active() ? repair_.at_least() - 1 : feed_.applied();
   ASPEN_MAYBE(children_.importer.tell(std::move(message)).has_value());

@@ -98,8 +98,6 @@ void NodeActor::update_own_entry(const ReplicaView& view, Context& context) noex
   updates_entry_ = asked.has_value();
 }
 
-// A leader of 0.3.0 or older refuses the request, and the member keeps its published name
-// meanwhile.
 void NodeActor::publish_name(Context& context) noexcept {
   ASPEN_ASSERT(identity_.initialised());
   ASPEN_ASSERT(!updates_entry_);
@@ -114,8 +112,7 @@ void NodeActor::publish_name(Context& context) noexcept {
           self.parts_.log.info("node", "published this member's new name");
         } else if (!std::exchange(self.name_refused_, true)) {
           self.parts_.log.warn("node",
-                               "cannot publish this member's new name yet: that needs a quorum and "
-                               "a leader of 0.4.0 or newer");
+                               "cannot publish this member's new name yet: that needs a quorum");
         }
       });
   updates_entry_ = asked.has_value();

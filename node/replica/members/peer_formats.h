@@ -8,24 +8,26 @@
 #include <cstdint>
 #include <map>
 
-#include "node/actors/wire/frame.h"
 #include "node/base/ids.h"
 #include "node/base/limits.h"
 #include "node/base/membership.h"
 #include "node/kv/request.h"
-#include "node/wire/digest_codec.h"
 
 namespace aspen::replica {
+
+// What release 0.5.0 announces. The links refuse a peer that announces less, so every member
+// understands the commands and messages up to this format.
+inline constexpr std::uint8_t oldest_peer_format = 9;
+inline constexpr const char* outdated_peer_advice =
+    "runs a release older than 0.5.0. Roll to 0.5.0 first, or stop all members and upgrade them "
+    "together";
 
 // From this format on, members sign login tokens with secrets that no backup contains.
 inline constexpr std::uint8_t token_secrets_format = 10;
 
 // What a node with a replica announces. A new message or command takes a number above it.
 inline constexpr std::uint8_t announced_format =
-    std::max({wire::understood_format, wire::provenance_format, kv::newest_command_format,
-              token_secrets_format});
-static_assert(kv::newest_command_format != wire::understood_format,
-              "one numbering: a peer that announces the number for messages may lack the command");
+    std::max(kv::newest_command_format, token_secrets_format);
 
 class PeerFormats {
  public:
@@ -35,13 +37,11 @@ class PeerFormats {
     if (formats_.size() <= 2 * limits::members_max) return;
     std::erase_if(formats_, [&](const auto& each) { return members.find(each.first) == nullptr; });
   }
-  [[nodiscard]] bool understands(NodeId member, std::uint8_t format) const {
-    const auto found = formats_.find(member);
-    return found != formats_.end() && found->second >= format;
-  }
-  // `unknown`: a member has not linked yet, and may be of an old release.
+  [[nodiscard]] bool has_linked(NodeId member) const { return formats_.contains(member); }
+  // `unknown`: a member has not linked yet, and may be of an older release.
   enum class Support : std::uint8_t { all, unknown, missing };
   [[nodiscard]] Support support(const Config& members, NodeId self, std::uint8_t format) const {
+    if (format <= oldest_peer_format) return Support::all;
     Support result = Support::all;
     for (const Member& member : members.members) {
       const auto found = formats_.find(member.peer.id);

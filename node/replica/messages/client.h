@@ -65,7 +65,6 @@ struct RenewLease {
 
 struct HashKvRead {
   kv::Revision revision = 0;
-  bool history = false;  // kv::HashScope::history; added by the RaftActor
 };
 struct HashRead {};
 // The membership in force; answered by the index it is read at alone.

@@ -20,8 +20,7 @@ struct SnapshotReceived {
   PeerId from;
   snapshot::Message message;
   Index applied = {};
-  bool needed = true;    // the log cannot bring this node up to date
-  bool audited = false;  // the sender's release audits what it sends
+  bool needed = true;  // the log cannot bring this node up to date
 };
 // To the RaftActor: how a transfer that it asked for has ended.
 struct SnapshotEnded {

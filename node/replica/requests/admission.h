@@ -53,14 +53,13 @@ class Admission {
   [[nodiscard]] bool lacks_space(Source source) const;
   // A member may not understand the command. Precondition: there is a core.
   [[nodiscard]] bool awaits_format(const kv::CommandTraits& traits) const noexcept;
-  // The command is beyond the default limits, and a member is known to be of an older release.
-  [[nodiscard]] bool too_large_for_a_member(const kv::CommandTraits& traits) const noexcept;
   [[nodiscard]] bool auth_enabled() const noexcept { return parts_.policy.enabled(); }
   // Why the empty node that answered a probe cannot join: its release cannot read the state.
   [[nodiscard]] std::optional<Error> refusal_to_join(
       const Result<wire::ProbeReply>& node) const noexcept;
 
  private:
+  [[nodiscard]] PeerFormats::Support support(const kv::CommandTraits& traits) const noexcept;
   [[nodiscard]] std::uint8_t format_in_use() const noexcept;
 
   const Parts parts_;

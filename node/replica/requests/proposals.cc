@@ -6,7 +6,6 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/kv/command.h"
-#include "node/kv/errors.h"
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
 #include "node/replica/requests/request_ids.h"
@@ -20,7 +19,7 @@ Error error_of_refusal(Code code, const kv::CommandTraits& traits) {
   ASPEN_ASSERT(certainly_not_applied(code));
   // A leader of a release that does not know the request says that it is malformed.
   const bool unknown = code == Code::unsupported || code == Code::invalid_argument;
-  if (unknown && traits.format > kv::command_format_first) return kv::errors::not_capable;
+  if (unknown && traits.format > oldest_peer_format) return error_older_member;
   if (code == Code::overloaded) return error_overloaded;
   if (code == Code::no_space) return error_no_space;
   if (code == Code::shutting_down) return error_stopping;
@@ -97,15 +96,12 @@ void Proposals::route(std::uint64_t sequence) noexcept {
     const std::optional<Code> refusal = parts_.admission.leader_refusal(request->what.traits);
     if (refusal == Code::unavailable) return;
     if (refusal) {
-      const Error& error = refusal == Code::no_space ? error_no_space : kv::errors::not_capable;
+      const Error& error = refusal == Code::no_space ? error_no_space : error_older_member;
       return fail(std::move(*own_.take(sequence)), error);
     }
     request->given = soft.term;
     propose(request_id(RequestKind::own, sequence), {consensus.boot, sequence},
             request->what.request, request->what.traits);
-  } else if (parts_.admission.too_large_for_a_member(request->what.traits)) {
-    // An older leader would close the link instead of refusing it.
-    fail(std::move(*own_.take(sequence)), kv::errors::not_capable);
   } else if (soft.leader.value != 0) {
     request->given = soft.term;
     consensus.cast(
@@ -227,7 +223,7 @@ std::vector<Waiting> Proposals::take_committed(const std::vector<Entry>& entries
 Error Proposals::late_error(const Request& request) const noexcept {
   if (request.given != Term()) return error_unknown;
   const bool led = parts_.consensus.soft.leader.value != 0;
-  if (led && parts_.admission.awaits_format(request.what.traits)) return kv::errors::not_capable;
+  if (led && parts_.admission.awaits_format(request.what.traits)) return error_older_member;
   return led && !parts_.place.leaves && !parts_.place.joins() ? error_late : error_no_leader;
 }
 

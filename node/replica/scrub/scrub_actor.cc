@@ -49,9 +49,7 @@ void ScrubActor::look(const ReplicaView& view, Context& context) noexcept {
     if (member == parts_.self) {
       parts_.state.mark_damaged(outvoted_damage);
     } else {
-      const wire::StateOutvoted outvoted{
-          view.formats->understands(member, wire::provenance_format)};
-      parts_.peers.transfer({member, wire::cast_digest, wire::encode(outvoted)});
+      parts_.peers.transfer({member, wire::cast_digest, wire::encode(wire::StateOutvoted{})});
     }
   }
   for (const kv::AlarmRequest& alarm : scrubber_.take_alarms()) {
@@ -78,11 +76,8 @@ void ScrubActor::on(DigestReceived&& message, Context& context) noexcept {
   if (const auto* question = std::get_if<wire::DigestQuestion>(&message.message)) {
     return read(message.from.id, *question, context);
   }
-  if (const auto* outvoted = std::get_if<wire::StateOutvoted>(&message.message)) {
-    // A leader of release 0.3.0 may have counted copies. Its alarm stays.
-    if (outvoted->by_independent_states) parts_.state.mark_damaged(outvoted_damage);
-    return;
-  }
+  if (std::holds_alternative<wire::StateOutvoted>(message.message))
+    return parts_.state.mark_damaged(outvoted_damage);
   if (auto* progress = std::get_if<wire::ScrubProgress>(&message.message)) {
     scrubber_.follow(parts_.clock.now(), std::move(*progress));
     return take_verdict();
@@ -95,7 +90,7 @@ void ScrubActor::share_progress(const ReplicaView& view) noexcept {
   const Bytes progress = wire::encode(scrubber_.progress());
   for (const Member& member : view.config.members) {
     const NodeId id = member.peer.id;
-    if (id == parts_.self || !view.formats->understands(id, wire::provenance_format)) continue;
+    if (id == parts_.self || !view.formats->has_linked(id)) continue;
     parts_.peers.transfer({id, wire::cast_digest, progress});
   }
 }
@@ -119,22 +114,17 @@ wire::Provenance ScrubActor::provenance(std::uint64_t copy, kv::Revision asked,
 void ScrubActor::read(NodeId asker, const wire::DigestQuestion& question,
                       Context& context) noexcept {
   const std::uint64_t copy = parts_.state.unverified_copy();
-  // An older leader would count the copy as a vote.
-  if (copy != 0 && !question.asks_provenance)
-    return answer(asker, {question.number, 0, std::nullopt}, context);
   const Instant begun = parts_.clock.now();
   const auto done = [asker, begun, copy, question](ScrubActor& self, Result<ReadReply>&& reply,
                                                    Context& own) noexcept {
     const bool lags = !reply && reply.error() == kv::errors::future_revision;
     const bool compacted = !reply && reply.error() == kv::errors::compacted;
-    if ((lags || compacted) && question.asks_provenance)
-      return self.catch_up(asker, question, lags, own);
+    if (lags || compacted) return self.catch_up(asker, question, lags, own);
     const Duration spent = self.parts_.clock.now() - begun;
     wire::DigestAnswer answer{question.number, whole_us(spent), std::nullopt};
     if (reply && self.parts_.state.unverified_copy() == copy) {
       answer.digest = std::get<kv::Digest>(std::move(reply->result));
-      if (question.asks_provenance)
-        answer.provenance = self.provenance(copy, question.part.revision, reply->header.revision);
+      answer.provenance = self.provenance(copy, question.part.revision, reply->header.revision);
     }
     self.answer(asker, std::move(answer), own);
   };

@@ -142,18 +142,11 @@ void Scrubber::ask(Instant now, const ReplicaView& view, kv::Revision recent) {
             now};
   for (const Member& member : view.config.members) {
     const NodeId id = member.peer.id;
-    const bool comparable = view.formats->understands(id, wire::digest_question_format);
-    if (id == parts_.self || comparable) part.awaited.insert(id);
-    if (id != parts_.self && !view.formats->understands(id, wire::reached_format))
-      part.without_reached_format.insert(id);
+    if (id == parts_.self || view.formats->has_linked(id)) part.awaited.insert(id);
   }
   if (part.awaited.size() < 2) return;
   pass_.revision = part.request.revision;
-  for (const NodeId member : part.awaited) {
-    const bool tells =
-        member == parts_.self || view.formats->understands(member, wire::provenance_format);
-    questions_.push_back({member, {number_, part.request, tells}});
-  }
+  for (const NodeId member : part.awaited) questions_.push_back({member, {number_, part.request}});
   part_ = std::move(part);
 }
 
@@ -163,10 +156,10 @@ void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
   part_->spent = std::max(part_->spent, time_spent(answer.spent_us));
   next_ = part_->asked + std::min(slow_part_factor * part_->spent, answer_time_max);
   part_->declined = part_->declined || !answer.digest;
-  const bool ahead = answer.reached > part_->request.revision;
-  if (ahead) part_->ahead = std::min(part_->ahead.value_or(answer.reached), answer.reached);
-  if (ahead || (!answer.digest && part_->without_reached_format.contains(member)))
-    ++part_->possibly_ahead_count;
+  if (answer.reached > part_->request.revision) {
+    part_->ahead = std::min(part_->ahead.value_or(answer.reached), answer.reached);
+    ++part_->ahead_count;
+  }
   if (answer.reached > 0 && answer.reached < part_->request.revision)
     part_->behind.emplace(member, answer.reached);
   if (answer.digest) part_->answers.emplace(member, std::move(answer));
@@ -175,7 +168,7 @@ void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
   part_->digests_before_repeat = part_->answers.size();
   for (const auto& each : std::exchange(part_->behind, {})) {
     part_->awaited.insert(each.first);
-    questions_.push_back({each.first, {part_->number, part_->request, true}});
+    questions_.push_back({each.first, {part_->number, part_->request}});
   }
 }
 
@@ -231,9 +224,8 @@ void Scrubber::compare(Instant now, const Part& part, const kv::Digest* common,
     }
   }
   ASPEN_ASSERT(!agreeing.empty());
-  const bool decided =
-      common != nullptr && agreeing.size() > odd.size() + part.possibly_ahead_count;
-  if (!odd.empty() && part.possibly_ahead_count > 0 && !decided) {
+  const bool decided = common != nullptr && agreeing.size() > odd.size() + part.ahead_count;
+  if (!odd.empty() && part.ahead_count > 0 && !decided) {
     pass_.revision = 0;  // a newer revision gets their votes
     return;
   }
@@ -289,7 +281,7 @@ bool Scrubber::waits_for_member(const Part& part) {
 }
 
 // Only the leader can read the revision. If the others have compacted it, a leader that has
-// diverged will lack theirs. Members of 0.4.0 do not say why they decline.
+// diverged will lack theirs. A member that cannot catch up does not say why it declines.
 void Scrubber::leave_revision(const Part& part) {
   if (!part.ahead && ++repeats_ <= part_repeats_max) return;
   repeats_ = 0;
@@ -313,7 +305,7 @@ void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
     return a.second.digest != b.second.digest;
   };
   if (std::ranges::adjacent_find(part.answers, differ) != part.answers.end()) minority_.clear();
-  if (part.possibly_ahead_count > 0) minority_.clear();  // they could belong to either group
+  if (part.ahead_count > 0) minority_.clear();  // they could belong to either group
   const auto stopped = [&view](NodeId member) { return alarmed(view, member); };
   if (std::ranges::all_of(larger, stopped)) minority_.clear();  // or no member would serve
 }

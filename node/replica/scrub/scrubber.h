@@ -90,8 +90,7 @@ class Scrubber {
     std::map<NodeId, wire::DigestAnswer> answers{};  // those with a digest
     std::map<NodeId, kv::Revision> behind{};         // up to date, and only at that revision
     std::optional<kv::Revision> ahead{};             // lowest of those past it without a digest
-    std::set<NodeId> without_reached_format{};
-    std::size_t possibly_ahead_count = 0;
+    std::size_t ahead_count = 0;
     Duration spent{};                       // by the slowest
     bool declined = false;                  // a member could not say: it may only lag
     bool retried = false;                   // see take_retry()

@@ -60,14 +60,11 @@ void SnapshotImporter::on(SnapshotReceived&& message, Context& context) noexcept
   failures_.heard(context.now());
   receiver_.set_applied(message.applied);
   receiver_.set_needed(message.needed);
-  const auto* offer = std::get_if<snapshot::Offer>(&message.message);
   const auto* piece = std::get_if<snapshot::Piece>(&message.message);
   if (piece != nullptr && piece->part == snapshot::Part::content) {
     metrics_.received_bytes.add(static_cast<double>(piece->content.size()));
   }
   receiver_.receive(context.now(), message.from, message.message);
-  if (offer != nullptr && message.audited && receiver_.takes(offer->digest))
-    audited_ = offer->digest;
   work(context.now());
 }
 
@@ -170,10 +167,6 @@ void SnapshotImporter::check(Checking::For purpose) {
 void SnapshotImporter::on(CheckMore&&, Context& context) noexcept {
   check_on_way_ = false;
   if (!checking_) return;
-  if (checking_->content != nullptr) {
-    audit_some(context.now());
-    return work(context.now());
-  }
   const Result<void> scanned =
       part_->scan_some(checking_->next, snapshot_chunks_per_step, checking_->there);
   checking_->next += snapshot_chunks_per_step;
@@ -199,14 +192,8 @@ void SnapshotImporter::checked(Instant now) {
   if (mutant_active(Mutant::chunks_not_checked)) ended.there.assign(ended.there.size(), true);
   const bool whole = std::ranges::find(ended.there, false) == ended.there.end();
   if (ended.purpose == Checking::For::finishing) {
-    auto content =
-        whole ? open_content() : fail(Code::corrupt, "a chunk of the snapshot is damaged");
-    if (!content) return finished(now, tl::unexpected<Error>(content.error()));
-    // The chunks have the hashes of bytes that passed the sender's audit.
-    if (audited_ && receiver_.takes(*audited_)) return finished(now, {});
-    ended.content = std::move(*content);
-    checking_ = std::move(ended);
-    return;
+    return finished(
+        now, whole ? check_content() : fail(Code::corrupt, "a chunk of the snapshot is damaged"));
   }
   std::uint64_t missing_bytes = 0;
   for (std::size_t chunk = 0; chunk < ended.there.size(); ++chunk) {
@@ -289,28 +276,20 @@ void SnapshotImporter::perform(Instant, const snapshot::FinishPart&) {
   check(Checking::For::finishing);
 }
 
-// A content that is sound and not what the manifest says must not be switched to.
-Result<std::unique_ptr<StateView>> SnapshotImporter::open_content() {
+// A content that is sound and not what the manifest says must not be switched to. The rows need
+// no audit: the chunks have the hashes of bytes that passed the sender's.
+Result<void> SnapshotImporter::check_content() {
   ASPEN_ASSERT(part_ != nullptr);
   ASPEN_FAILPOINT("raftBeforeSaveSnap");
-  if (Result<void> sealed = part_->seal(); !sealed) return tl::unexpected<Error>(sealed.error());
+  if (Result<void> sealed = part_->seal(); !sealed) return sealed;
   auto view = parts_.state.view_checkpoint(part_->path());
-  if (!view && view.error().code == Code::io_error) return view;
+  if (!view && view.error().code == Code::io_error) return tl::unexpected<Error>(view.error());
   if (!view) return fail(Code::invalid_argument, view.error().what);
   const Result<kv::State> state = kv::read_state(**view);
   if (!state || state->applied != part_->manifest().id) {
     return fail(Code::invalid_argument, "the snapshot does not match its manifest");
   }
-  return view;
-}
-
-// A sender of release 0.2.0 does not audit what it sends. The chunks are what it has, so asking
-// for them again would not help: the error is not `corrupt`.
-void SnapshotImporter::audit_some(Instant now) {
-  const auto passed = checking_->audit.step(*checking_->content, snapshot_audit_bytes_per_step);
-  if (passed == false) return;
-  checking_.reset();
-  finished(now, passed ? Result<void>() : fail(Code::invalid_argument, passed.error().what));
+  return {};
 }
 
 void SnapshotImporter::finished(Instant now, const Result<void>& result) {

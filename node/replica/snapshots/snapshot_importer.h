@@ -1,6 +1,6 @@
-// Takes snapshots from peers: pulls their chunks into a directory of its own, checks them,
-// audits their content unless the sender has, and hands the whole to the RaftActor, which has it
-// installed and the log go on behind it. Only when that is durable the sender is told (rule P8).
+// Takes snapshots from peers: pulls their chunks into a directory of its own, checks them, and
+// hands the whole to the RaftActor, which has it installed and the log go on behind it. Only when
+// that is durable the sender is told (rule P8).
 // What has arrived survives a restart of this process. If the disk keeps failing, the process ends.
 //
 // Owner: the RaftActor, on a worker that the disk may block. Bounds: those of SnapshotReceiver; one
@@ -16,7 +16,6 @@
 
 #include "node/actors/runtime/actor.h"
 #include "node/base/snapshot_progress.h"
-#include "node/kv/audit.h"
 #include "node/port/fatal.h"
 #include "node/port/file_system.h"
 #include "node/port/log.h"
@@ -66,9 +65,6 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
     enum class For : std::uint8_t { opening, finishing } purpose = For::opening;
     std::vector<bool> there;
     std::size_t next = 0;
-    // Finishing: once all chunks are whole, the content is audited.
-    std::unique_ptr<StateView> content{};
-    kv::Audit audit{};
   };
 
   void work(Instant now);
@@ -84,8 +80,7 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   void count_failure(Instant now, const Error& error);
   void check(Checking::For purpose);
   void checked(Instant now);
-  [[nodiscard]] Result<std::unique_ptr<StateView>> open_content();
-  void audit_some(Instant now);
+  [[nodiscard]] Result<void> check_content();
   void finished(Instant now, const Result<void>& result);
   [[nodiscard]] Result<SnapshotArrived> arrival() const;
   [[nodiscard]] Result<void> keep_disputed_state();
@@ -100,12 +95,11 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   std::deque<snapshot::ReceiverWork> work_;
   std::unique_ptr<snapshot::PartDirectory> part_;
   std::optional<Checking> checking_;
-  std::optional<snapshot::Digest> audited_;  // by its sender
-  bool arrived_ = false;                     // the RaftActor has it
-  Instant begun_;                            // at the offer
-  std::optional<Instant> active_at_;         // absent: no partial snapshot is left
-  bool check_on_way_ = false;                // a CheckMore
-  std::string no_room_;                      // as it was said last
+  bool arrived_ = false;              // the RaftActor has it
+  Instant begun_;                     // at the offer
+  std::optional<Instant> active_at_;  // absent: no partial snapshot is left
+  bool check_on_way_ = false;         // a CheckMore
+  std::string no_room_;               // as it was said last
   std::optional<SnapshotProgress> reported_;
   ImportFailures failures_;
   std::uint64_t missing_bytes_ = UINT64_MAX;  // of the snapshot that was opened last

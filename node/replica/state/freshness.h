@@ -33,8 +33,8 @@ class Freshness {
   void start(Index applied, Index applied_before = Index()) noexcept;
 
   // A question is due if none is open and the last answer is a second old, or if the open one was
-  // granted and is from an earlier term. Leaders of 0.4.0 and older grant an index before it is
-  // committed, and after an election the log of an idle cluster may never reach that index.
+  // granted and is from an earlier term. If a majority has lost entries that it acknowledged, the
+  // log of an idle cluster may never reach the granted index again.
   [[nodiscard]] bool due(Instant now, Term term) const noexcept;
   // Gives the number of the question, which replaces an open one. Precondition: it is due.
   [[nodiscard]] std::uint64_t ask(Instant now, Term term) noexcept;

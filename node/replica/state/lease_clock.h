@@ -50,8 +50,6 @@ class LeaseClock {
   [[nodiscard]] std::uint64_t ms() const noexcept {
     return static_cast<std::uint64_t>(time_ / std::chrono::milliseconds(1));
   }
-  // There was a lease once: every member knows what leases are.
-  [[nodiscard]] bool in_use() const noexcept { return news_.clock_ms != 0; }
 
   // Whether the log has to hear the time now: a lease has ended, or there are leases and it has not
   // for a while, which a member that starts again would lose.

@@ -37,8 +37,7 @@ struct Execute {
     return widen(snapshot.txn(request));
   }
   Result<ReadResult> operator()(const HashKvRead& read) const {
-    const auto scope = read.history ? kv::HashScope::history : kv::HashScope::keys;
-    return widen(snapshot.hash_kv(read.revision, scope, hashed));
+    return widen(snapshot.hash_kv(read.revision, kv::HashScope::keys, hashed));
   }
   Result<ReadResult> operator()(const HashRead&) const { return widen(snapshot.hash(hashed)); }
   Result<ReadResult> operator()(const MembersRead&) const { ASPEN_UNREACHABLE(); }

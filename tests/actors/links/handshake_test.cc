@@ -68,45 +68,10 @@ struct Meeting {
   }
 };
 
-// Knows "secret" and how a release before read it.
-class RenewedAuthenticator final : public Authenticator {
- public:
-  [[nodiscard]] Digest mac(std::string_view message) const override { return now_.mac(message); }
-  [[nodiscard]] std::optional<Digest> former_mac(std::string_view message) const override {
-    return former_.mac(message);
-  }
-  [[nodiscard]] bool equal(const Digest& a, const Digest& b) const override { return a == b; }
-  [[nodiscard]] bool secret() const override { return true; }
-
- private:
-  sim::ToyAuthenticator now_{"secret"};
-  sim::ToyAuthenticator former_{"secret "};
-};
-
 Meeting meet(const Side& caller, const Side& called, NodeId expected) {
   Meeting meeting(caller, called, LinkUse::member, expected);
   meeting.run();
   return meeting;
-}
-
-// While a cluster rolls, an older member dials with the secret as it reads it.
-TEST(Handshake, WhoIsDialledAcceptsTheFormerReadingOfTheSecretAndAnswersInKind) {
-  const RenewedAuthenticator renewed;
-  for (const char* secret : {"secret", "secret ", "other"}) {
-    Side caller{identity(1)};
-    caller.authenticator = sim::ToyAuthenticator(secret);
-    const Side called{identity(2)};
-    Handshake dialler(caller.world(),
-                      {LinkRole::dialler, LinkUse::member, NodeId(2), "called:1", nonce(7)});
-    Handshake acceptor({called.self, called.members, renewed},
-                       {LinkRole::acceptor, LinkUse::member, NodeId(), "caller:1", nonce(9)});
-    std::string said;
-    dialler.start(said);
-    for (int turn = 0; turn < 4; ++turn) said = deliver(deliver(said, acceptor), dialler);
-    const bool known = std::string_view(secret) != "other";
-    EXPECT_EQ(acceptor.phase() == Handshake::Phase::proven, known) << secret;
-    EXPECT_EQ(dialler.phase() == Handshake::Phase::proven, known) << secret;
-  }
 }
 
 TEST(Handshake, MembersWithTheSameSecretProveThemselves) {

@@ -513,6 +513,54 @@ TEST(NodeServer, ProbeTellsWhoIsThereWithAndWithoutACluster) {
   EXPECT_EQ(self->self.incarnation, test_disk(1));
 }
 
+// Nodes 1 and 3 have a floor, so node 2 meets one with a lower id and one with a higher id.
+void start_with_outdated_node_2(SimCluster& cluster) {
+  for (const std::uint64_t n : {1U, 3U}) {
+    cluster.node(n).options.format = 10;
+    cluster.node(n).options.floor = {9, "is too old"};
+  }
+  cluster.node(2).options.format = 8;
+  cluster.start();
+}
+
+TEST(NodeServer, AMemberBelowTheFloorGetsNoLinkAndIsNamedOnce) {
+  SimCluster cluster(33);
+  start_with_outdated_node_2(cluster);
+  SimNode& old = cluster.node(2);
+  const std::string named = "member n2 (" + to_hex(2) + ") is too old";
+  for (int round = 0; round < 20; ++round) {
+    old.cast(1, "vote");
+    cluster.node(1).cast(2, "entries");
+    EXPECT_FALSE(ask(cluster, old, Probe{"host1:2380"}));
+    EXPECT_EQ(ask(cluster, cluster.node(1), Probe{"host2:2380"}).error().what, named);
+    cluster.world.run_for(seconds(1));
+  }
+  EXPECT_EQ(old.count(NodeEvent::Kind::ready), 0U);
+  EXPECT_TRUE(old.received.empty());
+  for (const std::uint64_t n : {1U, 3U}) {
+    EXPECT_EQ(cluster.node(n).count(NodeEvent::Kind::ready), 1U);
+    EXPECT_TRUE(cluster.node(n).received.empty());
+    EXPECT_EQ(cluster.node(n).log.count(named), 1U);
+    EXPECT_EQ(cluster.node(n).log.count("is too old"), 1U);
+  }
+  old.crash();
+  old.options.format = 9;
+  old.start();
+  cluster.world.run_for(seconds(10));
+  EXPECT_EQ(old.ready.size(), 2U);
+}
+
+TEST(NodeServer, AnEmptyNodeBelowTheFloorIsNeitherProbedNorAssigned) {
+  SimCluster cluster(34);
+  cluster.node(2).memory.identity = {ClusterId(), {NodeId(), test_disk(7)}, "n7"};
+  cluster.node(2).memory.members = {};
+  start_with_outdated_node_2(cluster);
+  const Error refused{Code::unsupported, "node n7 at host2:2380 is too old"};
+  EXPECT_EQ(ask(cluster, cluster.node(1), Probe{"host2:2380"}).error(), refused);
+  const wire::Assign assign{test_cluster, {NodeId(7), test_disk(7)}, cluster.config};
+  EXPECT_EQ(ask(cluster, cluster.node(1), AssignTo{"host2:2380", assign}).error(), refused);
+}
+
 TEST(NodeServer, ProbeFailsWithAReasonAndInTime) {
   SimCluster cluster(31, 2);
   cluster.add(8, "another secret").start();

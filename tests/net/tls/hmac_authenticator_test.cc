@@ -69,17 +69,6 @@ TEST(HmacAuthenticator, ABlankFileIsNoSecret) {
   }
 }
 
-// An earlier release takes the mark for a part of the secret, and is met while a cluster rolls.
-TEST(HmacAuthenticator, TheFormerReadingOfAFileIsKnownWhereItDiffers) {
-  const std::string secret = "0123456789abcdef";
-  const auto marked = HmacAuthenticator::load(file_with("\xef\xbb\xbf" + secret + "\n", 0600));
-  ASSERT_TRUE(marked);
-  EXPECT_EQ(marked->authenticator->former_mac("m"),
-            HmacAuthenticator("\xef\xbb\xbf" + secret).mac("m"));
-  const auto plain = HmacAuthenticator::load(file_with(secret + "\n", 0600));
-  EXPECT_EQ(plain->authenticator->former_mac("m"), std::nullopt);
-}
-
 TEST(HmacAuthenticator, LettersBeyondAsciiAreWarnedAbout) {
   for (const char* secret :
        {"Gr\u00fc\u00dfe aus K\u00f6ln am Rhein", "Gr\xfc\xdf aus K\xf6ln am Rhein"}) {

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "node/kv/command.h"
-#include "node/kv/errors.h"
 #include "node/replica/errors.h"
 #include "tests/replica/pieces.h"
 
@@ -90,40 +89,9 @@ TEST_F(ProposalsTest, ARefusalThatPassesLetsItWaitAndAnotherOneReachesTheClient)
   EXPECT_EQ(answer.error(), error_overloaded.what);
 }
 
-TEST_F(ProposalsTest, ALeaderOfAnOlderReleaseTakesNoLeases) {
-  request_ = Bytes(kv::encode_request(kv::LeaseGrantRequest{7, 10}));
-  pieces_.follow(2, 5);
-  const auto asked = put();
-  refuse(forwarded(), Code::invalid_argument);  // what a leader of an older release says
-  EXPECT_EQ(asked.error(), kv::errors::not_capable.what);
-}
-
-TEST_F(ProposalsTest, ALeaseNeedsMembersThatAllKnowLeases) {
-  request_ = Bytes(kv::encode_request(kv::LeaseGrantRequest{7, 10}));
-  pieces_.lead();
-  const auto early = put();
-  leases_.lead(Index(1));
-  leases_.applied(Index(1), {});
-  proposals_.route_waiting();
-  EXPECT_TRUE(early.waits()) << "nobody was heard of yet";
-  proposals_.expire(pieces_.in(seconds(2)));
-  EXPECT_EQ(early.error(), kv::errors::not_capable.what);
-
-  formats_.linked(NodeId(2), kv::command_format_first);
-  EXPECT_EQ(put().error(), kv::errors::not_capable.what);
-
-  for (const std::uint64_t n : {2U, 3U}) formats_.linked(NodeId(n), announced_format);
-  const auto answer = put();
-  EXPECT_TRUE(answer.waits());
-  const raft::Effects effects = pieces_.turn();
-  ASSERT_TRUE(effects.io.has_value());
-  EXPECT_TRUE(kv::decode_command(effects.io->append.back().payload).has_value());
-}
-
 TEST_F(ProposalsTest, ALeaseBeginsWhenItIsProposedHoweverLateTheTurnIs) {
   request_ = Bytes(kv::encode_request(kv::LeaseGrantRequest{7, 10}));
   pieces_.lead();
-  for (const std::uint64_t n : {2U, 3U}) formats_.linked(NodeId(n), announced_format);
   leases_.lead(Index(1));
   leases_.applied(Index(1), {});
   leases_.look(pieces_.clock.now(), true);
@@ -238,7 +206,10 @@ class AdmissionTest : public ProposalsTest {
   void use_leases() {
     leases_.lead(Index(1));
     leases_.applied(Index(1), {.clock_ms = 1, .commands = 1, .first_end_ms = {}});
-    ASSERT_TRUE(leases_.in_use());
+  }
+  void fence(const char* prefix) {
+    const auth::Fence set{prefix, auth::Fence::State::restoring, auth::operator_import_token};
+    policy_.publish(auth::Fencing{.fences = std::make_shared<auth::Fences>(auth::Fences{{set}})});
   }
   bool appended() { return pieces_.turn().io.has_value(); }
   // Both give `ok` if the write entered the log, and `unavailable` if it has to wait.
@@ -267,15 +238,15 @@ class FutureFormatTest : public AdmissionTest, public testing::WithParamInterfac
  protected:
   FutureFormatTest() {
     traits_ = future_command;
-    if (GetParam()) use_leases();
+    if (GetParam()) fence("");
     formats_.linked(NodeId(2), future_command.format);
   }
 };
-INSTANTIATE_TEST_SUITE_P(LeasesInUse, FutureFormatTest, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(AllKeysFenced, FutureFormatTest, testing::Bool());
 
 TEST_P(FutureFormatTest, IsRefusedWhileOneMemberAnnouncesLess) {
   formats_.linked(NodeId(3), announced_format);
-  EXPECT_EQ(put().error(), kv::errors::not_capable.what);
+  EXPECT_EQ(put().error(), error_older_member.what);
   EXPECT_EQ(remote(), Code::unsupported);
   formats_.linked(NodeId(3), future_command.format);
   expect_both(Code::ok);
@@ -294,7 +265,7 @@ TEST_P(FutureFormatTest, WaitsWhileAMemberIsUnheard) {
 TEST_P(FutureFormatTest, IsNotCapableIfAMemberStaysUnheardUntilTheDeadline) {
   const auto answer = put();
   proposals_.expire(pieces_.in(seconds(1)));
-  EXPECT_EQ(answer.error(), kv::errors::not_capable.what);
+  EXPECT_EQ(answer.error(), error_older_member.what);
 }
 
 TEST_F(ProposalsTest, AFollowerReportsTheLeadersRefusalOfAFutureFormatAsNotCapable) {
@@ -303,61 +274,37 @@ TEST_F(ProposalsTest, AFollowerReportsTheLeadersRefusalOfAFutureFormatAsNotCapab
   for (const Code code : {Code::unsupported, Code::invalid_argument}) {
     const auto answer = put();
     refuse(forwarded(), code);
-    EXPECT_EQ(answer.error(), kv::errors::not_capable.what);
+    EXPECT_EQ(answer.error(), error_older_member.what);
   }
 }
 
-TEST_F(AdmissionTest, AFenceLetsItsCommandsPassAMemberThatIsUnheard) {
-  const auto fence = [this](const char* prefix) {
-    const auth::Fence set{prefix, auth::Fence::State::restoring, auth::operator_import_token};
-    policy_.publish(auth::Fencing{.fences = std::make_shared<auth::Fences>(auth::Fences{{set}})});
-  };
-  traits_ = kv::CommandTraits{.format = 7};
-  expect_both(Code::unavailable);
-  fence("shop/");
-  expect_both(Code::ok);
+TEST_F(AdmissionTest, TheFormatsOfTheOldestPeerWaitForNoMember) {
+  for (std::uint8_t format = 1; format <= oldest_peer_format; ++format) {
+    traits_ = kv::CommandTraits{.format = format};
+    expect_both(Code::ok);
+  }
+}
+
+TEST_F(AdmissionTest, AFenceOfAllKeysLetsItsCommandsPassAMemberThatIsUnheard) {
   traits_ = kv::CommandTraits{.format = 10};
+  fence("shop/");
   expect_both(Code::unavailable);
   fence("");
   expect_both(Code::ok);
-  formats_.linked(NodeId(3), 9);
+  formats_.linked(NodeId(3), oldest_peer_format);
   EXPECT_EQ(remote(), Code::unsupported);
+  EXPECT_NE(put().error().find("needs release 0.6.0"), std::string::npos);
 }
 
-TEST_F(AdmissionTest, ALargeCommandIsRefusedOnlyForAMemberKnownToBeOlder) {
-  traits_ = kv::CommandTraits{.format = kv::command_format_large};
-  expect_both(Code::ok);
-  formats_.linked(NodeId(3), kv::command_format_auth);
-  EXPECT_EQ(put().error(), kv::errors::not_capable.what);
-  EXPECT_EQ(remote(), Code::unsupported);
-}
-
-TEST_F(AdmissionTest, AnAlarmIsRefusedOnlyForAMemberKnownToBeOlder) {
-  use(kv::AlarmRequest{true, {NodeId(2), kv::AlarmKind::corrupt, true}});
-  expect_both(Code::ok);
-  formats_.linked(NodeId(3), kv::command_format_first);
-  EXPECT_EQ(put().error(), kv::errors::not_capable.what);
-  EXPECT_EQ(remote(), Code::unsupported);
-}
-
-TEST_F(ProposalsTest, ALargeCommandIsNotSentToAnOlderLeader) {
-  traits_ = kv::CommandTraits{.format = kv::command_format_large};
-  pieces_.follow(2, 5);
-  formats_.linked(NodeId(2), kv::command_format_auth);
-  EXPECT_EQ(put().error(), kv::errors::not_capable.what);
-  EXPECT_TRUE(pieces_.take_casts().empty());
-}
-
-TEST_F(AdmissionTest, ACommandNeedsOnlyItsOwnFormat) {
-  use(kv::EraseRequest{"k", ""});
-  for (const std::uint64_t n : {2U, 3U}) formats_.linked(NodeId(n), 2);
-  expect_both(Code::ok);
-}
-
-TEST_F(AdmissionTest, LeasesInUseGoOnWhileAMemberIsUnheard) {
-  use_leases();
-  use(kv::LeaseRenewRequest{{7}});
-  expect_both(Code::ok);
+TEST_F(AdmissionTest, ANodeCannotJoinAClusterWhoseStateItCannotRead) {
+  wire::ProbeReply node{ClusterId(), {NodeId(), Incarnation{7, 4}}, "n4", ""};
+  node.format = oldest_peer_format;
+  fence("shop/");
+  EXPECT_FALSE(admission_.refusal_to_join(node).has_value());
+  fence("");
+  EXPECT_TRUE(admission_.refusal_to_join(node).has_value());
+  node.format = announced_format;
+  EXPECT_FALSE(admission_.refusal_to_join(node).has_value());
 }
 
 TEST_F(AdmissionTest, AboveTheQuotaOnlyWhatFreesSpaceIsAdmitted) {

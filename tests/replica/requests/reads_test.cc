@@ -69,7 +69,6 @@ TEST_F(ReadsTest, ItEndsAtItsDeadline) {
   EXPECT_EQ(answer.error(), error_no_leader.what);
 }
 
-// Leaders of 0.4.0 and older grant the index of their blank entry before it is committed.
 TEST(Reads, AFollowerAsksTheNextLeaderIfAGrantedIndexIsLost) {
   Pieces pieces;
   Freshness::Memory memory;

@@ -67,7 +67,7 @@ class ScrubberTest : public testing::Test {
       if (sum != sums_.end()) said.digest->sum = sum->second;
       if (!question.what.part.from.empty()) said.digest->sum += later_sums_[question.to];
     }
-    if (question.what.asks_provenance) said.provenance = copies_[question.to];
+    said.provenance = copies_[question.to];
     scrubber_.answered(question.to, said);
   }
   void apply(const kv::AlarmRequest& request) {
@@ -317,7 +317,7 @@ TEST_F(ScrubberTest, APassMovesToTheOthersRevisionIfOnlyTheLeaderCanReadItsOwn) 
   EXPECT_EQ(asked_.at(0).what.part.revision, 400);
 }
 
-TEST_F(ScrubberTest, APassLeavesARevisionThatOlderMembersKeepDeclining) {
+TEST_F(ScrubberTest, APassLeavesARevisionThatMembersKeepDeclining) {
   mute_ = {NodeId(2), NodeId(3)};
   looks(2);
   const kv::Revision first = asked_.at(0).what.part.revision;
@@ -361,22 +361,6 @@ TEST_F(ScrubberTest, AMemberThatHasCompactedTheRevisionIsAwaitedToBreakATie) {
   behind_[NodeId(3)] = 500;
   looks(20);
   EXPECT_TRUE(alarmed().empty());
-  mute_.clear();
-  looks(4);
-  EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
-}
-
-TEST_F(ScrubberTest, AMemberOfAnOlderReleaseThatDeclinesIsAwaitedToBreakATie) {
-  formats_->linked(NodeId(3), wire::provenance_format);
-  sums_[NodeId(1)] = other_sum;
-  mute_.insert(NodeId(3));
-  looks(20);
-  EXPECT_TRUE(alarmed().empty()) << "the data differs";
-  behind_[NodeId(2)] = 90;
-  leader_compacted_ = 100;
-  looks(20);
-  EXPECT_TRUE(alarmed().empty()) << "the revisions differ";
-  behind_.clear();
   mute_.clear();
   looks(4);
   EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
@@ -446,12 +430,13 @@ TEST_F(ScrubberTest, AMemberThatIsVerifiedBeforeItsAlarmIsRaisedGetsNone) {
   EXPECT_TRUE(alarmed().empty());
 }
 
-TEST_F(ScrubberTest, AMemberOfAnOldReleaseIsNotAsked) {
-  formats_->linked(NodeId(3), 1);
+TEST_F(ScrubberTest, AMemberThatHasNeverLinkedIsNotAsked) {
+  *formats_ = {};
+  formats_->linked(NodeId(2), oldest_peer_format);
   looks(2);
   ASSERT_EQ(asked_.size(), 2U);
   EXPECT_EQ(asked_[1].to, NodeId(2));
-  formats_->linked(NodeId(2), 1);
+  *formats_ = {};
   looks(10);
   EXPECT_TRUE(asked_.empty()) << "there is nobody to compare with";
 }
@@ -548,15 +533,12 @@ TEST_F(ScrubberTest, ASlowAnswerDelaysTheNextPartByFiveSecondsAtMost) {
   EXPECT_EQ(questions, 10);
 }
 
-TEST_F(ScrubberTest, ACopyOrAnOlderReleaseIsNoSecondVote) {
+TEST_F(ScrubberTest, ACopyIsNoSecondVote) {
   sums_ = {{NodeId(2), other_sum}, {NodeId(3), other_sum}};
   copies_[NodeId(3)] = 7;
   looks(20);
   EXPECT_EQ(alarmed(), (std::vector{NodeId(2), NodeId(3)}));
   EXPECT_FALSE(scrubber_.progress().verified.contains(NodeId(3)));
-  copies_.clear();
-  formats_->linked(NodeId(3), wire::provenance_format - 1);
-  looks(20);
   EXPECT_TRUE(scrubber_.take_outvoted().empty());
 }
 

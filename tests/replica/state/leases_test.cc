@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "node/kv/command.h"
-#include "node/kv/errors.h"
 #include "tests/replica/sim_cluster.h"
 
 namespace aspen::replica {
@@ -19,15 +18,6 @@ class Leases : public ::testing::Test {
     first = cluster.leader().value();
   }
 
-  void link_all(std::uint8_t format) {
-    for (const auto& node : cluster.nodes) {
-      for (const auto& other : cluster.nodes) {
-        if (node == other || node->system == nullptr || other->system == nullptr) continue;
-        told(node->raft.tell(PeerLinkChanged{other->identity.identity->self, true, format}));
-      }
-    }
-    cluster.run_for(milliseconds(20));
-  }
   Result<CommandReply> run(std::size_t at, const kv::Request& request) {
     const SimNode::Answer answer = cluster.at(at).ask_to(request, seconds(10));
     EXPECT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
@@ -39,7 +29,6 @@ class Leases : public ::testing::Test {
   }
   // Grants a lease through one node, and attaches a key through another one.
   void hold(kv::LeaseId lease, std::int64_t ttl_s) {
-    link_all(announced_format);
     must(other(1), kv::LeaseGrantRequest{lease, ttl_s});
     granted = cluster.world.now();
     kv::PutRequest put;
@@ -110,6 +99,11 @@ TEST_F(Leases, TheTimeThatIsLeftSurvivesARestartOfAll) {
   EXPECT_LT(lived, seconds(75));
 }
 
+TEST_F(Leases, TheFirstGrantWorksWhileAMemberIsDown) {
+  cluster.at(other(1)).crash();
+  must(other(2), kv::LeaseGrantRequest{7, 5});
+}
+
 TEST_F(Leases, NobodyLosesALeaseThatCouldNotBeRenewed) {
   hold(7, 10);
   cluster.run_for(seconds(2));
@@ -119,22 +113,6 @@ TEST_F(Leases, NobodyLosesALeaseThatCouldNotBeRenewed) {
   ASSERT_TRUE(cluster.run_until([&] { return cluster.leader().has_value(); }));
   EXPECT_EQ(renew(other(1), 7), 10);
   EXPECT_TRUE(says(other(1), 1));
-}
-
-TEST_F(Leases, WhoLinksBeforeTheLogIsOpenCounts) {
-  for (const auto& node : cluster.nodes) node->crash();
-  for (const auto& node : cluster.nodes) node->start();
-  link_all(announced_format);
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.leader().has_value(); }));
-  must(cluster.leader().value(), kv::LeaseGrantRequest{7, 5});
-}
-
-TEST_F(Leases, AMemberThatKnowsNoLeasesKeepsThemOutOfTheLog) {
-  link_all(1);
-  EXPECT_EQ(run(other(1), kv::LeaseGrantRequest{7, 5}).error(), kv::errors::not_capable);
-  EXPECT_EQ(run(first, kv::LeaseGrantRequest{7, 5}).error(), kv::errors::not_capable);
-  link_all(announced_format);
-  must(first, kv::LeaseGrantRequest{7, 5});
 }
 
 }  // namespace
