@@ -59,7 +59,8 @@ def an_old_node_cannot_be_added():
                                         cluster.member_argument(1), endpoints=cluster.client[0])
                 told(done, 1, f"node old at {cluster.peer[1]} {REFUSAL}")
             old.shutdown()
-        check(len(cluster.status()["members"]) == 1, "the node was not added")
+        members = GatewayClient(cluster.client[0]).call("cluster/member/list")["members"]
+        check(len(members) == 1, "the node was not added")
         clusters.wait_until(lambda: REFUSAL in cluster.log(0), "the log names the step")
         check(cluster.log(0).count(REFUSAL) == 1, "the refusal is logged once")
 
@@ -71,18 +72,16 @@ def upgrade(cluster, i):
 
 
 def write(cluster, i, key):
-    """Returns the revision of the member afterwards."""
     def written():
         with contextlib.suppress(OSError):
             cluster.put(i, key, 2)
             return True
 
     clusters.wait_until(written, f"{cluster.name(i)} accepts a write")
-    return revision(cluster, i)
 
 
-def revision(cluster, i):
-    return int(cluster.raft_status(i)["header"]["revision"])
+def commit_index(cluster, i):
+    return cluster.metric(i, "aspen_commit_index")
 
 
 def a_roll_that_skips_a_release_loses_nothing(old_programs):
@@ -92,7 +91,8 @@ def a_roll_that_skips_a_release_loses_nothing(old_programs):
         upgrade(cluster, 0)
         clusters.wait_until(lambda: REFUSAL in clusters.http_get(cluster.http[0], "/readyz")[1],
                             "/readyz names the step")
-        check(write(cluster, 1, "old") > revision(cluster, 0), "no old member leads the new one")
+        before = commit_index(cluster, 0)
+        write(cluster, 1, "old")
         report = cluster.aspenctl("diagnose").stdout
         names = f"older than 0.5.0 runs on {cluster.name(1)}, {cluster.name(2)}."
         for text in (names, STEP):
@@ -101,12 +101,14 @@ def a_roll_that_skips_a_release_loses_nothing(old_programs):
             lines = [line for line in cluster.log(0).splitlines()
                      if REFUSAL in line and f"member {cluster.name(i)} (" in line]
             check(1 <= len(lines) <= 3, f"a line a minute names {cluster.name(i)}: {lines}")
+        check(commit_index(cluster, 0) == before, "no old member leads the new one")
 
         upgrade(cluster, 1)
         cluster.wait_ready([0, 1])
-        newest = write(cluster, 0, "new")
         clusters.wait_until(lambda: not cluster.ready(2), "the old member has no leader")
-        check(revision(cluster, 2) < newest, "the old member gets no entries")
+        write(cluster, 0, "new")
+        clusters.wait_until(lambda: commit_index(cluster, 0) > commit_index(cluster, 2) > 0,
+                            "the old member gets no entries")
         upgrade(cluster, 2)
         cluster.wait_ready()
         pairs = GatewayClient(cluster.client[2]).everything()[1]
