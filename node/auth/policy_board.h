@@ -27,7 +27,6 @@ class PolicyBoard {
 
   void publish(Fencing fencing) {
     const std::lock_guard lock(mutex_);
-    replicates_.store(fencing.replication != nullptr, std::memory_order_release);
     fenced_ = fencing.role != ClusterRole::primary || fencing.fences != nullptr;
     fencing_ = std::move(fencing);
   }
@@ -46,9 +45,6 @@ class PolicyBoard {
   // These take no lock, so that a cluster without users pays nothing.
   [[nodiscard]] bool enabled() const noexcept { return enabled_.load(std::memory_order_acquire); }
   [[nodiscard]] bool in_use() const noexcept { return in_use_.load(std::memory_order_acquire); }
-  [[nodiscard]] bool replicates() const noexcept {
-    return replicates_.load(std::memory_order_acquire);
-  }
 
   // The log or another member shows that the cluster has had a user or a role.
   void note_users() noexcept { users_noted_ = true; }
@@ -71,7 +67,6 @@ class PolicyBoard {
   std::atomic<bool> fenced_{false};
   std::atomic<bool> enabled_{false};
   std::atomic<bool> in_use_{false};
-  std::atomic<bool> replicates_{false};
   std::atomic<bool> users_noted_{false};
   std::atomic<bool> has_state_{false};
   std::atomic<Instant> confirmed_until_{Instant()};

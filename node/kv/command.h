@@ -39,12 +39,10 @@ struct Command {
 
 // A command keeps the format that introduced it, so that a member that lacks it can say so.
 inline constexpr std::uint8_t command_format_first = 1;
-inline constexpr std::uint8_t command_format_leases = 2;  // also large deletes and alarms
-inline constexpr std::uint8_t command_format_auth = 4;    // also any command with a caller
+inline constexpr std::uint8_t command_format_auth = 4;  // also any command with a caller
 // Any command above limits::ordinary_entry_bytes_max, and a transaction with a list of more than
 // limits::txn_operations_max.
 inline constexpr std::uint8_t command_format_large = 5;
-inline constexpr std::uint8_t command_format_standby = 8;
 inline constexpr std::size_t command_header_bytes = 1 + 8 + 8 + 8;
 
 // What admission needs to know about a request, so that it never looks into the encoding.

@@ -29,8 +29,6 @@ inline constexpr Error future_revision{Code::future_revision,
 inline constexpr Error lease_not_found{Code::not_found, "etcdserver: requested lease not found"};
 inline constexpr Error lease_exists{Code::already_exists, "etcdserver: lease already exists"};
 inline constexpr Error lease_too_long{Code::future_revision, "etcdserver: too large lease TTL"};
-// A member is of a release that does not know what is asked for.
-inline constexpr Error not_capable{Code::failed_precondition, "etcdserver: not capable"};
 inline constexpr Error no_space{Code::no_space, "etcdserver: mvcc: database space exceeded"};
 
 // Not etcd's, which keeps alarms of any number.

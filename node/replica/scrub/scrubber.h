@@ -41,6 +41,7 @@
 #include "node/port/log.h"
 #include "node/replica/messages/client.h"
 #include "node/replica/scrub/scrub_metrics.h"
+#include "node/wire/digest_codec.h"
 
 namespace aspen::replica {
 

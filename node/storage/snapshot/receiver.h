@@ -93,10 +93,6 @@ class SnapshotReceiver {
   [[nodiscard]] ReceiverEffects take() noexcept;
   [[nodiscard]] Instant next_deadline() const noexcept;
   [[nodiscard]] bool idle() const noexcept { return phase_ == Phase::idle; }
-  // Whether this snapshot is being received.
-  [[nodiscard]] bool takes(const Digest& digest) const noexcept {
-    return phase_ != Phase::idle && offer_.digest == digest;
-  }
   // Absent until the manifest is known and the chunks of an earlier attempt are counted.
   [[nodiscard]] std::optional<SnapshotProgress> progress(Instant now) const noexcept;
 
