@@ -22,8 +22,6 @@
 #include "node/server/bootstrap_plan.h"
 #include "node/server/etcd_snapshot_reader.h"
 #include "node/server/sizing.h"
-#include "node/storage/data_directory/log_location.h"
-#include "node/storage/wal/segment_log.h"
 #include "node/version.h"
 
 namespace aspen {
@@ -55,31 +53,6 @@ std::vector<membership::Founder> founders_of(const config::InitialCluster& initi
 std::string tls_mode(const config::TlsFiles& files) {
   if (!files.on()) return "off";
   return files.ca.empty() ? "server" : "mutual";
-}
-
-// It follows "this member must be replaced".
-std::string damaged_log_remedy(const config::NodeConfig& config, ClusterId cluster) {
-  const std::string directory = data_directory::data_dir_flag_of(config.data_dir);
-  return " if its cluster has other voters: move everything in " + directory +
-         (config.wal_dir.empty() ? "" : " and in " + config.wal_dir) +
-         " away, run `member remove` and `member add` for it, and start it with "
-         "--initial-cluster-state existing. If it is the only voter, restore a backup; or, if the "
-         "damage is in the newest segment, give up the writes from there on: `aspenctl recover "
-         "--data-dir " +
-         directory + " --give-up " + to_hex(cluster.value) + " --drop-damaged-tail`";
-}
-
-void report_torn_tail(LogSink& log, const storage::wal::TornTail& torn, Index last) {
-  log.write(torn.doubtful ? LogLevel::info : LogLevel::warn, "raft",
-            torn.doubtful
-                ? "dropped bytes behind the end of the log, which may be an incomplete write"
-                : "dropped an incomplete write at the end of the log; check the disk "
-                  "unless this node crashed",
-            {{"file", torn.file},
-             {"offset", torn.offset},
-             {"bytes", torn.size_bytes},
-             {"last", last},
-             {"copy", torn.copy}});
 }
 
 actor::ChildOptions permanent(const char* name) {
@@ -125,39 +98,6 @@ std::uint64_t Assembly::Parts::memory_limit() const {
   return platform::posix::memory_limit_bytes("/");
 }
 
-std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
-  const std::uint64_t limit = memory_limit();
-  if (limit < limits::memory_limit_bytes_min) {
-    log.warn("node",
-             "less than 256MiB of memory is available, so the node may run out of it under load: "
-             "raise the memory limit of its container or cgroup",
-             {{"memory_limit_bytes", limit}});
-  }
-  storage::rocksdb::RocksdbOptions options;
-  options.directory = directory.state_directory();
-  options.memory_bytes = rocksdb_memory(limit, config.request_bytes_max);
-  options.open_files_max = open_files.tables;
-  options.cpus = cpus;
-  disk_budget = make_disk_budget();
-  options.budget = [budget = disk_budget](std::uint64_t free) {
-    return budget->compaction_space(free);
-  };
-  options.reserve_bytes = reserve_bytes();
-  options.quota_bytes = config.quota_bytes;
-  options.if_damaged = storage::rocksdb::RocksdbOptions::IfDamaged::await_install;
-  if (auto full = directory.make_room_for_state()) return full;
-  Result<std::unique_ptr<storage::rocksdb::RocksdbStateStore>> opened =
-      storage::rocksdb::RocksdbStateStore::open(options);
-  if (!opened) return failure("state store in " + options.directory, opened.error());
-  state = std::move(*opened);
-  if (auto incomplete = directory.check_restored(*state)) return incomplete;
-  directory_watch.start();
-  trimmer.emplace(limit);
-  log.info("node", "state store open",
-           {{"memory_limit_bytes", limit}, {"cpus", std::uint64_t{cpus}}});
-  return nullptr;
-}
-
 // The client port must not serve before the policy is known. A state that cannot be read is the
 // applier's to report, and serves no data.
 std::unique_ptr<StartFailure> Assembly::Parts::start_security() {
@@ -168,58 +108,6 @@ std::unique_ptr<StartFailure> Assembly::Parts::start_security() {
       config, SecurityParts::Ports{*policy, token_secrets->keys(), clock, entropy, log, telemetry},
       cpus);
   return security->start();
-}
-
-Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) {
-  if (hooks != nullptr) {
-    if (const Result<void> fenced = hooks->fence(); !fenced) return tl::unexpected(fenced.error());
-  }
-  storage::wal::SegmentLogOptions options;
-  options.directory = directory.log_directory();
-  options.cluster = of.cluster;
-  options.self = of.self;
-  options.segment_bytes = config.segment_bytes;
-  if (config.segments_grow) options.initial_segment_bytes = limits::log_segment_bytes_initial;
-  options.keep_free_bytes = config.segment_bytes;
-  options.creation = of.started ? storage::wal::Creation::never : storage::wal::Creation::if_absent;
-  options.watch = &directory_watch;
-  fatal.advise(damaged_log_remedy(config, of.cluster));
-  LogDamage damage;
-  Result<std::unique_ptr<storage::wal::SegmentLog>> opened =
-      storage::wal::SegmentLog::open(files, options, &damage);
-  if (!opened) {
-    fatal.note(std::move(damage));
-    return tl::unexpected<Error>(opened.error());
-  }
-  if (const auto& torn = (*opened)->torn_tail()) report_torn_tail(log, *torn, (*opened)->last());
-  const std::shared_ptr<LogStore> store(std::move(*opened));
-  fatal.watch(store);
-  return store;
-}
-
-// Safety: no orderly stop. It would write into whatever has taken the place of the files.
-void Assembly::Parts::exit_for_loss_of(const std::string& path) {
-  log.error("node",
-            "the files of this member were deleted or replaced while it ran; exiting. Put them "
-            "back, or replace the member (docs/operations/cluster.md)",
-            {{"file", path}});
-  ::_exit(exit_durability);
-}
-
-std::shared_ptr<replica::DiskBudget> Assembly::Parts::make_disk_budget() {
-  const auto volume = [](const std::string& path, std::function<std::uint64_t()> free_bytes) {
-    return replica::Volume{std::move(free_bytes), path, [path] { return lacks_inodes(path); }};
-  };
-  const auto free_bytes = [this] {
-    ASPEN_MAYBE(disk.measure(clock.now()));  // the fullest moment
-    return directory.free_bytes();
-  };
-  std::optional<replica::Volume> log_volume;
-  if (const std::string& path = directory.log_directory(); is_other_volume(path, config.data_dir)) {
-    log_volume = volume(path, [this, path] { return files.free_bytes(path).value_or(UINT64_MAX); });
-  }
-  return std::make_shared<replica::DiskBudget>(volume(config.data_dir, free_bytes), log_volume,
-                                               reserve_bytes());
 }
 
 replica::ReplicaPorts Assembly::Parts::replica_ports() {
@@ -365,40 +253,6 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   return nullptr;
 }
 
-// Safety: an Init needs no login, and would serve an empty, open cluster at this member's address.
-std::optional<Error> Assembly::Parts::init_refusal() const {
-  if (config.initial_cluster.etcd) {
-    return Error{Code::already_initialised,
-                 "init: this member has etcd's data: `aspenctl cluster status` says what its "
-                 "switch is waiting for"};
-  }
-  if (!config.initial_cluster.existing) {
-    if (config.initial_cluster.members.size() != 1) return std::nullopt;
-    // Only the bootstrap waits for members that were added since the list was written.
-    return Error{Code::already_initialised,
-                 "init: this member forms its cluster by itself: `aspenctl cluster status` says "
-                 "what it is waiting for"};
-  }
-  return Error{Code::already_initialised,
-               "init: this member runs with --initial-cluster-state existing: add it to its "
-               "cluster with `member add`"};
-}
-
-// A member announces its cluster's origin. One with etcd's data first checks what it joins.
-void Assembly::Parts::guard_etcd_data() {
-  if (directory.identity().initialised()) memory.candidacy = origin_announcement(hooks->origin());
-  if (!listed_at || !config.initial_cluster.etcd) return;
-  memory.assign_handler = [this, accept = memory.assign_handler](
-                              const wire::Assign& assign,
-                              actor::Responder<wire::AssignReply> answer) {
-    if (!hooks->admits(assign)) {
-      return answer.reply(wire::AssignReply{wire::LinkError::overloaded, {}});
-    }
-    memory.candidacy = origin_announcement(hooks->origin());
-    accept(assign, std::move(answer));
-  };
-}
-
 // On a thread of the HTTP server. What a file system does not tell keeps its last value.
 std::string Assembly::Parts::metrics() {
   const DiskSpace space = disk.measure(clock.now());
@@ -499,44 +353,6 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
             {"peer_tls", tls_mode(config.peer_tls)},
             {"initialised",
              directory.identity().initialised() ? std::string("yes") : std::string("no")}});
-  return nullptr;
-}
-
-// A node that was removed from a cluster never forms one: its list is that of the old cluster.
-std::unique_ptr<StartFailure> Assembly::Parts::plan_bootstrap() {
-  const config::InitialCluster& initial = config.initial_cluster;
-  if (directory.identity().initialised() || data_directory::was_removed(files, config.data_dir)) {
-    return nullptr;
-  }
-  if (!initial.error.empty()) {
-    return std::make_unique<StartFailure>(StartFailure{exit_usage, initial.error});
-  }
-  if (candidacy_of(initial).group == 0) return nullptr;
-  const auto own = std::ranges::find(initial.members, config.name, &config::InitialMember::name);
-  if (own == initial.members.end()) {
-    return std::make_unique<StartFailure>(
-        StartFailure{exit_usage, "--initial-cluster has no member named '" + config.name +
-                                     "': add this member to the list, or correct --name"});
-  }
-  if (!initial.etcd && initial.members.size() > limits::voters_max) {
-    return std::make_unique<StartFailure>(
-        StartFailure{exit_usage, "--initial-cluster: a new cluster has at most seven members"});
-  }
-  listed_at = static_cast<std::size_t>(own - initial.members.begin());
-  return nullptr;
-}
-
-std::unique_ptr<StartFailure> Assembly::Parts::start_bootstrap() {
-  if (listed_at) {
-    bootstrap = std::make_unique<Bootstrap>(
-        Bootstrap::Parts{config, *system, server, node, clock, log, hooks, waiting}, *listed_at);
-  } else if (!directory.identity().initialised()) {
-    waiting.set("waiting for the cluster to add this member (member add)");
-    log.info("init", joins_by_itself()
-                         ? waiting.get()
-                         : "waiting for `aspenctl cluster init`, or for `aspenctl member add` "
-                           "on a running cluster; --initial-cluster needs neither");
-  }
   return nullptr;
 }
 

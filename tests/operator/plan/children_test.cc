@@ -418,7 +418,7 @@ TEST(Config, HasTheSettingsThatAreSaid) {
 }
 
 // Goal: a node has room for its log, for what is kept of it while a snapshot is on its way, and for
-// data. Sizes as a node measures them: node/server/assembly.cc.
+// data. Sizes as a node measures them: node/server/assembly_storage.cc.
 TEST(Config, TheLogFitsIntoTheVolume) {
   const std::tuple<const char*, const char*, const char*> cases[] = {{"256Mi", "16MiB", "32MiB"},
                                                                      {"1Gi", "32MiB", "128MiB"},
