@@ -14,7 +14,7 @@ namespace {
 // release.
 bool is_pod_of_previous_operator(const platform::Settings& settings) {
   const std::string& address = settings["advertise-peer"];
-  return settings["config"].ends_with("/config/aspen.toml") &&
+  return settings["config"] == "/etc/aspen/config/aspen.toml" &&
          address.starts_with(settings["name"] + ".") &&
          address.find("-peer.") != std::string::npos && address.ends_with(".svc:2380");
 }

@@ -141,17 +141,32 @@ class Pod:
     def _program(self, name):
         return os.path.join(IMAGES.get(self.container["image"], BINARIES), name)
 
+    def _with_own_etc(self, command):
+        """Runs it in a mount namespace in which /etc/aspen holds the pod's volumes. The process
+        keeps its pid, and knows only the host names that exist at its start."""
+        etc = os.path.join(self.folder, "etc")
+        shutil.rmtree(etc, ignore_errors=True)
+        os.mkdir(etc)
+        os.symlink(self.folder, os.path.join(etc, "aspen"))
+        for path in ("/etc/hosts", "/etc/nsswitch.conf", "/etc/ld.so.cache"):
+            if os.path.exists(path):
+                shutil.copy(path, etc)
+        return ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc && exec "$@"', etc,
+                *command]
+
     def _start(self):
         program = self._program("aspen-node")
-        arguments = [self._replace(each) for each in self.container.get("args", [])]
+        arguments = self.container.get("args", [])
         environment = self._environment()
         if self.cluster.listen_flags:
+            command = [program, *map(self._replace, arguments)]
             for name, port in (("client", 2379), ("peer", 2380), ("http", 2381)):
-                arguments.append(f"--listen-{name}={self.address}:{port}")
+                command.append(f"--listen-{name}={self.address}:{port}")
         else:
+            command = self._with_own_etc([program, *arguments])
             environment.setdefault("ASPEN_LISTEN_HOST", "*")  # as the image does
         with open(os.path.join(self.folder, "log"), "ab") as log:
-            self.process = subprocess.Popen([program, *arguments], env=environment,
+            self.process = subprocess.Popen(command, env=environment,
                                             stdout=log, stderr=log, cwd=self.folder)
 
     def _stop(self):
@@ -244,7 +259,7 @@ class Workloads:
         self.stopped = threading.Event()
         self.frozen = False         # nothing is started
         self.probe_seconds = 0.5
-        self.listen_flags = True    # False: a node listens as in its pod, on all addresses
+        self.listen_flags = True    # False: a node has the arguments and the paths of its pod
         self.held = set()           # names of pods whose files stay as they are
         self.pods = {}              # uid: Pod
         self._addresses = itertools.count(1)

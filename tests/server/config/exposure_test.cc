@@ -83,6 +83,7 @@ TEST(Exposure, OnlyAPodOfTheOperatorOpensItsPortsUnasked) {
     return settings["listen-peer"] + " " + settings["insecure-peers"];
   };
   EXPECT_EQ(opens("/etc/aspen/config/aspen.toml", "c-0.c-peer.shop.svc:2380"), ":2380 true");
+  EXPECT_EQ(opens("/srv/config/aspen.toml", "c-0.c-peer.shop.svc:2380"), "127.0.0.1:2380 false");
   EXPECT_EQ(opens("/etc/aspen/node.toml", "c-0.c-peer.shop.svc:2380"), "127.0.0.1:2380 false");
   EXPECT_EQ(opens("/etc/aspen/config/aspen.toml", "c-0.example.com:2380"), "127.0.0.1:2380 false");
 }
