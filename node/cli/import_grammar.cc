@@ -92,8 +92,12 @@ void add_abort_command(CLI::App& import, Parsed& parsed) {
     parsed.command = with_client(parsed, [&parsed](client::Client& client) {
       return replication::abort_migration(client, parsed.import.prefix).map([&parsed] {
         Report report;
-        report.facts = {{"prefix", Bytes{parsed.import.prefix}}};
         report.note = "Clients can write again. The keys copied so far are kept.";
+        if (parsed.import.prefix.empty() && parsed.flags.output() == Format::table) {
+          report.verbatim = report.note + "\n";
+        } else {
+          report.facts = {{"prefix", Bytes{parsed.import.prefix}}};
+        }
         return report;
       });
     });

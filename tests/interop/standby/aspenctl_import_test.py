@@ -309,7 +309,8 @@ def an_aborted_mirror_changes_nothing_more(*_):
         with following(source, "mirror", "--to", target.endpoints()) as mirror:
             told(run(target.endpoints(), "put", "a", "client"), 1, "until the cutover")
             told(import_etcd(other, target), 1, "--replace")
-            ask(target.endpoints(), "import", "abort")
+            expect(must(run(target.endpoints(), "import", "abort")).strip(),
+                   "Clients can write again. The keys copied so far are kept.", "the output")
             ask(target.endpoints(), "put", "a", "client")
             ask(source.endpoints(), "put", "a", "later")
             expect(mirror.wait(), 1, mirror.errors())
