@@ -15,7 +15,7 @@ struct LogFaults {
   std::uint64_t purgeable_bytes = 0;
   bool full = false;              // entries find no room; votes do
   bool open_full = false;         // nor does the first segment
-  bool open_held = false;         // the log opened before was not let go of
+  bool open_held = false;         // the previously opened log still holds the lock
   std::optional<Code> read;       // what every read ends with
   mutable std::size_t syncs = 0;  // since the last append
 };

@@ -1,5 +1,6 @@
 // Decides when a member gives up receiving snapshots because its own disk keeps failing. The
-// process then ends: a restart heals some causes, and shows the others to whoever runs it.
+// process then ends: a restart heals some causes, and makes the others visible to the
+// administrator.
 //
 // A plain value of the SnapshotImporter.
 #pragma once

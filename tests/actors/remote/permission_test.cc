@@ -92,7 +92,8 @@ TEST(DialPermission, DirectModeHoldsAmongTransitiveNodes) {
   for (const char* other : {"a", "d"}) {
     programs.network.cut("c", other);
     programs.world.run_for(2s);
-    EXPECT_EQ(programs["c"].count(Kind::ready, other), 2U) << "whoever lists the other redials";
+    EXPECT_EQ(programs["c"].count(Kind::ready, other), 2U)
+        << "the node that lists the peer redials";
   }
 }
 
