@@ -99,6 +99,7 @@ Result<std::unique_ptr<SegmentLog>> open_log(FileSystem& files, const std::strin
   options.cluster = of.identity.cluster;
   options.self = of.identity.self;
   options.live_copy = of.live_copy;
+  options.overflow_directory = directory;
   options.creation = storage::wal::Creation::never;
   options.preparation = storage::wal::Preparation::in_line;
   return SegmentLog::open(files, options, damage);

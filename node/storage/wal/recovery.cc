@@ -110,6 +110,7 @@ class Scanner {
   void prove(std::uint64_t synced);
   Result<void> apply_mark();
   Result<std::uint64_t> doubtful_bytes();
+  Result<std::string> copy_tail(const FileRange& range);
   Result<void> keep_tail();
   Result<void> settle();
   tl::unexpected<Error> damaged(const std::string& path, std::uint64_t offset, const char* what);
@@ -441,7 +442,14 @@ Result<std::uint64_t> Scanner::doubtful_bytes() {
   return size_bytes;
 }
 
-// On a full disk, spare segments give way to a torn record, but not to doubtful bytes.
+Result<std::string> Scanner::copy_tail(const FileRange& range) {
+  Result<std::string> copy = keep_torn_bytes(files_, options_.directory, range);
+  const bool full = !copy && copy.error().code == Code::no_space;
+  if (!full || options_.overflow_directory.empty()) return copy;
+  return keep_torn_bytes(files_, options_.overflow_directory, range);
+}
+
+// If no volume has room, spare segments give way to a torn record, but not to doubtful bytes.
 Result<void> Scanner::keep_tail() {
   const Found& newest = found_.back();
   const Result<std::uint64_t> size_bytes = torn_ ? remnant_end_ - recovery_.tail : doubtful_bytes();
@@ -449,8 +457,7 @@ Result<void> Scanner::keep_tail() {
   if (*size_bytes == 0) return {};
   const std::string folder = options_.directory + "/";
   for (;;) {
-    auto copy = keep_torn_bytes(files_, options_.directory,
-                                {*newest.file, recovery_.tail, *size_bytes, !torn_});
+    auto copy = copy_tail({*newest.file, recovery_.tail, *size_bytes, !torn_});
     if (copy) {
       recovery_.torn = {newest.path, recovery_.tail, *size_bytes, std::move(*copy), !torn_};
       return {};

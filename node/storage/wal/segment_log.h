@@ -58,6 +58,8 @@ struct SegmentLogOptions {
   // segment counts as torn, and stays as it is. Safety: no member may vote on such a log.
   bool live_copy = false;
   SegmentWatch* watch = nullptr;  // null: the files are trusted to stay
+  // Takes the copy of a torn tail if the log's volume is full. It exists; empty: there is none.
+  std::string overflow_directory{};
 };
 
 // An open segment. Only the file's content changes.

@@ -39,7 +39,7 @@ Result<std::uint64_t> copy_range(FileSystem& files, const FileRange& range, cons
 Result<std::string> keep_torn_bytes(FileSystem& files, const std::string& directory,
                                     const FileRange& range) {
   const std::string folder = directory + "/";
-  const std::string unfinished = folder + "torn.new";
+  const std::string unfinished = folder + unfinished_torn_file;
   auto names = files.list(directory);
   if (!names) return tl::unexpected(names.error());
   const std::string_view stem = range.doubtful ? doubtful_prefix : torn_prefix;

@@ -1,5 +1,6 @@
 // Copies of what recovery drops from the end of the log: `torn-<number>-<checksum>` in the log's
-// directory. Only people read them. Runs before the log has any thread, and blocks.
+// directory or its overflow directory. Only people read them. Runs before the log has any thread,
+// and blocks.
 #pragma once
 
 #include <cstddef>
@@ -15,6 +16,7 @@ inline constexpr std::string_view torn_prefix = "torn-";
 // Of bytes without a record header. Most are old bytes of a recycled segment, and ordinary crashes
 // leave them, so they never take the place of a torn record.
 inline constexpr std::string_view doubtful_prefix = "torn-maybe-";
+inline constexpr const char* unfinished_torn_file = "torn.new";
 inline constexpr std::size_t torn_files_max = 8;  // of each kind; the oldest ones are deleted
 
 struct FileRange {

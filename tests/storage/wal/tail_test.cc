@@ -74,20 +74,22 @@ TEST(SegmentLogTail, AStartRecordsTheEndThatItFinds) {
   EXPECT_EQ(scene.opening(), Code::corrupt);
 }
 
+// An operation that fails does not crash, so crashed() does not tell that the steps have ended.
 TEST(SegmentLogTail, NoCrashLosesTheBytesOfATornRecord) {
   for (std::uint64_t cut = 1;; ++cut) {
     TailScene scene(1);
     scene.crash(contract::Crash::process);
     scene.files.flip(only_segment, scene.end - 100, 1);
     const std::string torn = scene.record();
-    scene.files.crash_at(scene.files.operations() + cut);
+    const std::uint64_t last = scene.files.operations() + cut;
+    scene.files.crash_at(last);
     ASPEN_MAYBE(scene.opening() == Code::ok);
-    const bool crashed = scene.files.crashed();
+    const bool reached = scene.files.operations() >= last;
     scene.crash(contract::Crash::power, cut);
     ASSERT_EQ(open_sound(scene.files)->last(), Index(0));
     ASSERT_FALSE(scene.copies().empty()) << cut;
     EXPECT_EQ(scene.files.content("log/" + scene.copies().front()), torn) << cut;
-    if (!crashed) break;
+    if (!reached) break;
   }
 }
 
@@ -143,6 +145,37 @@ TEST(SegmentLogTail, OnAFullDiskASpareGivesWayOrNothingIsDropped) {
   scene.files.set_capacity(2 * limits::log_segment_bytes_min);
   scene.files.replace("log/spare-0000000000000009", std::string(limits::log_segment_bytes_min, 0));
   EXPECT_EQ(scene.files.content(open_sound(scene.files)->torn_tail().value().copy), torn);
+}
+
+// The fourth operation of this start is the first write of the copy.
+Result<std::unique_ptr<SegmentLog>> open_on_full_volume(contract::SimFileSystem& files) {
+  SegmentLogOptions options = simulated_options();
+  options.overflow_directory = "data";
+  files.fail_at(files.operations() + 4, Code::no_space);
+  return SegmentLog::open(files, options);
+}
+
+TEST(SegmentLogTail, OnAFullVolumeTheCopyGoesToTheOtherOneAndNoCrashLosesIt) {
+  for (std::uint64_t cut = 1;; ++cut) {
+    TailScene scene(1);
+    scene.crash(contract::Crash::process);
+    scene.files.flip(only_segment, scene.end - 100, 1);
+    const std::string torn = scene.record();
+    const std::uint64_t last = scene.files.operations() + cut;
+    scene.files.crash_at(last);
+    ASPEN_MAYBE(open_on_full_volume(scene.files).has_value());
+    const bool reached = scene.files.operations() >= last;
+    scene.crash(contract::Crash::power, cut);
+    if (scene.record() == torn) {
+      ASSERT_TRUE(reached);
+      ASSERT_TRUE(open_on_full_volume(scene.files).value()->torn_tail()) << cut;
+    }
+    const std::vector<std::string> kept = scene.files.list("data").value();
+    ASSERT_EQ(kept.size(), 1U) << cut;
+    EXPECT_EQ(scene.files.content("data/" + kept.front()), torn) << cut;
+    EXPECT_TRUE(scene.copies().empty()) << cut;
+    if (!reached) break;
+  }
 }
 
 TEST(SegmentLogTail, AnAcceptedLossKeepsTheBytesAndChangesNoSegment) {
