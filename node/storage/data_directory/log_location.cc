@@ -93,11 +93,10 @@ class LogSurvey {
 
   [[nodiscard]] Result<void> apply(LogSink& log) const {
     const std::string& directory = request_.directory;
-    const std::string record = directory + "/" + log_location_file;
     if (wal_dir_.empty()) {
       const Result<void> unlinked = unlink_log(files_, directory);
-      if (!unlinked || !read_small_file(files_, record)) return unlinked;
-      return files_.remove(record).and_then([&] { return files_.sync_directory(directory); });
+      if (!unlinked || !read_small_file(files_, record())) return unlinked;
+      return files_.remove(record()).and_then([&] { return files_.sync_directory(directory); });
     }
     Result<void> done = files_.create_directory(wanted_);
     for (std::string at = wal_dir_; done && at != "/"; at = directory_of(at)) {
@@ -110,7 +109,7 @@ class LogSurvey {
       log.info("node", "moving the log to --wal-dir", {{"from", local_}, {"to", wanted_}});
       done = move_log(files_, directory, wanted_);
     }
-    if (done) done = write_if_changed(files_, record, wanted_);
+    if (done) done = write_if_changed(files_, record(), wanted_);
     if (done) done = remove_log(files_, local_);  // it has no segments
     if (done && !request_.of_etcd) done = link_log(files_, directory);
     if (done) report_former_logs(log);
@@ -124,7 +123,23 @@ class LogSurvey {
     return std::make_unique<StartFailure>(StartFailure{status, flag + ": " + why});
   }
 
+  // Whether another data directory owns the log in `folder`, and still names it.
+  [[nodiscard]] bool is_log_of_original(const std::string& folder) const {
+    const std::string owner = owner_of_log(files_, folder);
+    return !owner.empty() && !is_same_folder(owner, home_) &&
+           is_same_folder(log_directory_of(files_, node_directory(files_, owner)), folder);
+  }
+
+  [[nodiscard]] std::string record() const { return request_.directory + "/" + log_location_file; }
+
   [[nodiscard]] std::unique_ptr<StartFailure> refuse_two_logs(const std::string& other) const {
+    if (is_log_of_original(other)) {
+      return refuse(
+          exit_identity,
+          "the data directory is a copy of " + owner_of_log(files_, other) +
+              ", and has a log of its own: " + (recorded_ ? "delete " + record() + ", and " : "") +
+              "start it without --wal-dir");
+    }
     return refuse(exit_identity, "this member has two logs, " + local_ + " and " + other +
                                      ". Move the one that it did not use last away; if that is "
                                      "the second, also delete any file " +
@@ -134,18 +149,18 @@ class LogSurvey {
   [[nodiscard]] std::unique_ptr<StartFailure> check_recorded() const {
     std::error_code ignored;
     // Once the original is gone, this directory counts as moved, and takes the log over.
-    if (const auto foreign = explain_foreign_log(files_, request_.directory)) {
-      const std::string owner = owner_of_log(files_, *recorded_);
-      if (log_directory_of(files_, node_directory(files_, owner)) == *recorded_) {
-        return refuse(exit_identity, *foreign + ". If it replaces the original instead, move " +
-                                         "everything in " + owner + " away");
-      }
+    if (const auto foreign = explain_foreign_log(files_, request_.directory);
+        foreign && is_log_of_original(*recorded_)) {
+      return refuse(exit_identity, *foreign + ". If it replaces the original instead, move " +
+                                       "everything in " + owner_of_log(files_, *recorded_) +
+                                       " away");
     }
     if (is_same_folder(*recorded_, wanted_)) return nullptr;
     if (std::filesystem::exists(*recorded_, ignored)) {
       return refuse(exit_identity, "the log of this member is in " + *recorded_ +
                                        ": start it with --wal-dir " + directory_of(*recorded_) +
-                                       ", or move that folder into " + wal_dir_);
+                                       ". To move the log, copy that folder into " + wal_dir_ +
+                                       ", run `sync`, and delete " + record());
     }
     if (has_segments(files_, wanted_)) return nullptr;  // the user has moved it
     return refuse(exit_durability,
@@ -286,6 +301,7 @@ std::unique_ptr<StartFailure> place_log(FileSystem& files, LogSink& log,
   if (auto failed = check_log_location(files, request)) return failed;
   Result<void> done = settle_log_move(files, request.directory);
   if (done) done = LogSurvey(files, request).apply(log);
+  if (done) done = sync_segments(files, log_directory_of(files, request.directory));
   if (done) return nullptr;
   const std::string flag =
       request.wal_dir.empty() ? "--data-dir " + request.directory : "--wal-dir " + request.wal_dir;

@@ -45,7 +45,7 @@ struct LogRequest {
 [[nodiscard]] std::unique_ptr<StartFailure> check_log_location(FileSystem& files,
                                                                const LogRequest& request);
 // After the same check, records the location and moves a log in `log/` there. A move that was cut
-// short is begun again.
+// short is begun again. The log's segments are durable when it returns.
 [[nodiscard]] std::unique_ptr<StartFailure> place_log(FileSystem& files, LogSink& log,
                                                       const LogRequest& request);
 

@@ -27,6 +27,13 @@ bool holds_log_data(const std::string& name) {
   return is_segment_name(name) || name.starts_with(storage::wal::torn_prefix);
 }
 
+// Also the unfinished files that a crash leaves: they would keep the folder from being deleted.
+bool is_file_of_log(const std::string& name) {
+  return holds_log_data(name) || storage::wal::SegmentPool::owns(name) || name == lock_file ||
+         name == storage::wal::unfinished_torn_file || name == log_owner_file ||
+         name == std::string(log_owner_file) + ".new";
+}
+
 // Calls `take` with each part of the file and its offset.
 template <typename Take>
 Result<void> for_each_part(const File& file, const Take& take) {
@@ -70,15 +77,23 @@ bool has_segments(FileSystem& files, const std::string& folder) {
                              is_segment_name);
 }
 
+Result<void> sync_segments(FileSystem& files, const std::string& folder) {
+  const std::string prefix = folder + "/";
+  for (const std::string& name : files.list(folder).value_or(std::vector<std::string>())) {
+    if (!is_segment_name(name)) continue;
+    const auto file = files.open(prefix + name, OpenMode::existing);
+    if (Result<void> durable = file ? (*file)->sync() : Result<void>(); !durable) return durable;
+  }
+  return {};
+}
+
 Result<void> remove_log(FileSystem& files, const std::string& folder) {
   const auto names = files.list(folder);
   if (!names && names.error().code == Code::not_found) return {};
   if (!names) return tl::unexpected(names.error());
   const std::string prefix = folder + "/";
   for (const std::string& name : *names) {
-    const bool of_log = holds_log_data(name) || storage::wal::SegmentPool::owns(name) ||
-                        name == lock_file || name == log_owner_file;
-    if (!of_log) continue;
+    if (!is_file_of_log(name)) continue;
     if (Result<void> removed = files.remove(prefix + name); !removed) return removed;
   }
   if (Result<void> durable = files.sync_directory(folder); !durable) return durable;

@@ -16,6 +16,9 @@
 namespace aspen::data_directory {
 
 [[nodiscard]] bool has_segments(FileSystem& files, const std::string& folder);
+// Safety: `mv` to another volume syncs nothing, and a member that starts on such a log acknowledges
+// writes that depend on all of its segments. Skips a file that does not open: the log reports it.
+[[nodiscard]] Result<void> sync_segments(FileSystem& files, const std::string& folder);
 // Deletes the files of a log, and the folder or the link to it if nothing else is left.
 [[nodiscard]] Result<void> remove_log(FileSystem& files, const std::string& folder);
 

@@ -126,6 +126,28 @@ TEST(LogLocation, ACopyThatFollowedTheLinkDoesNotOverwriteTheLog) {
   EXPECT_EQ(scene.start(""), "");
 }
 
+TEST(LogLocation, ACopyWithItsOwnLogIsToldToDropTheFlagOfItsOriginal) {
+  LogScene scene;
+  ASSERT_EQ(scene.start(scene.wal), "");
+  const std::string copy = scene.root + "/copy";
+  // It follows the link to the log.
+  std::filesystem::copy(scene.data, copy, std::filesystem::copy_options::recursive);
+  const auto start_copy = [&](const std::string& wal_dir) {
+    const auto failed = place_log(scene.files, scene.log, {copy, scene.identity, wal_dir});
+    return failed ? failed->text : "";
+  };
+  const std::string finding = "--wal-dir " + scene.wal + ": the data directory is a copy of " +
+                              scene.data + ", and has a log of its own: ";
+  EXPECT_EQ(start_copy(scene.wal),
+            finding + "delete " + copy + "/log-location, and start it without --wal-dir");
+  std::filesystem::remove(copy + "/log-location");
+  EXPECT_EQ(start_copy(scene.wal), finding + "start it without --wal-dir");
+  EXPECT_EQ(start_copy(""), "");
+  EXPECT_TRUE(scene.has_log_in(copy + "/log"));
+  EXPECT_EQ(scene.start(scene.wal), "");
+  EXPECT_TRUE(scene.has_log_in(scene.data + "/log"));
+}
+
 TEST(LogLocation, ALinkThatTheUserMadeKeepsWorking) {
   LogScene scene;
   const std::string wal = scene.root + "/wal";
