@@ -12,9 +12,8 @@ target_link_libraries(aspen_node_health PUBLIC aspen_base aspen_port)
 
 # A whole node, also for programs that have actors of their own on it (examples/replicated).
 add_library(aspen_assembly STATIC assembly.cc assembly_bootstrap.cc assembly_network.cc
-            assembly_storage.cc actors_json.cc bootstrap.cc
-            diagnostics_parts.cc lifecycle.cc memory_trimmer.cc permission_migration.cc
-            security_parts.cc token_secrets.cc)
+            assembly_storage.cc actors_json.cc bootstrap.cc diagnostics_parts.cc lifecycle.cc
+            memory_trimmer.cc permission_migration.cc security_parts.cc token_secrets.cc)
 target_compile_options(aspen_assembly PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_assembly PUBLIC
   aspen_data_directory aspen_node_health aspen_node_peers aspen_pipeline aspen_replica

@@ -86,6 +86,7 @@ struct Assembly::Parts {
   void guard_etcd_data();
   void make_pipeline();
   [[nodiscard]] Result<std::shared_ptr<LogStore>> open_log(const Identity& identity);
+  [[nodiscard]] Result<void> check_separate_log(const LogRecovered& found, ClusterId cluster);
   [[nodiscard]] std::uint64_t memory_limit() const;
   // Of the data volume (replica/disk/disk_policy.h). More than what the log itself leaves free.
   [[nodiscard]] std::uint64_t reserve_bytes() const { return 3 * config.segment_bytes; }

@@ -6,6 +6,8 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/base/membership.h"
+#include "node/kv/read_state.h"
 #include "node/server/assembly_parts.h"
 #include "node/storage/data_directory/log_location.h"
 #include "node/storage/wal/segment_log.h"
@@ -24,6 +26,38 @@ std::string damaged_log_remedy(const config::NodeConfig& config, ClusterId clust
          "damage is in the newest segment, give up the writes from there on: `aspenctl recover "
          "--data-dir " +
          directory + " --give-up " + to_hex(cluster.value) + " --drop-damaged-tail`";
+}
+
+constexpr Error error_outdated_directory{Code::corrupt,
+                                         "the data directory is older than its log in --wal-dir"};
+
+// The end of a state that the log cannot continue. A log that begins after entry 1 is that of a
+// restore, whose missing state has its own message.
+std::optional<Index> end_of_outdated_state(const StateStore& state, const LogRecovered& log) {
+  if (state.damage() || log.purged.index <= Index(1)) return std::nullopt;
+  const Result<kv::State> read = kv::read_state(state);
+  if (!read || read->applied.index >= log.purged.index) return std::nullopt;
+  return read->applied.index;
+}
+
+bool is_only_member(const LogRecovered& log) {
+  const std::optional<Entry> newest =
+      log.config_entries.empty() ? log.config_at_purge : log.config_entries.back();
+  return newest && decode_config(newest->payload.view()).value_or(Config{}).members.size() == 1;
+}
+
+std::string outdated_directory_advice(const std::string& directory, ClusterId cluster, Index end) {
+  std::string advice =
+      "the log in --wal-dir begins after the end of the state: the data directory is a copy that "
+      "was put back without its log, or has lost files of state/. Put back the current data "
+      "directory, or the log that was copied with this one, or restore a backup";
+  if (end == Index()) return advice;
+  const std::string folder = directory + "/";
+  return advice + ". To give up the writes since the copy instead, delete " + folder +
+         data_directory::log_location_file + ", " + folder + data_directory::snapshots_folder +
+         " and any link " + folder + data_directory::log_folder +
+         ", and run `aspenctl recover --data-dir " + data_directory::data_dir_flag_of(directory) +
+         " --give-up " + to_hex(cluster.value) + "`";
 }
 
 void report_torn_tail(LogSink& log, const storage::wal::TornTail& torn, Index last) {
@@ -87,6 +121,7 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
   options.keep_free_bytes = config.segment_bytes;
   options.creation = of.started ? storage::wal::Creation::never : storage::wal::Creation::if_absent;
   options.watch = &directory_watch;
+  options.overflow_directory = config.data_dir;
   fatal.advise(damaged_log_remedy(config, of.cluster));
   LogDamage damage;
   Result<std::unique_ptr<storage::wal::SegmentLog>> opened =
@@ -96,9 +131,29 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
     return tl::unexpected<Error>(opened.error());
   }
   if (const auto& torn = (*opened)->torn_tail()) report_torn_tail(log, *torn, (*opened)->last());
+  if (auto fits = check_separate_log((*opened)->recovered(), of.cluster); !fits) {
+    return tl::unexpected(fits.error());
+  }
   const std::shared_ptr<LogStore> store(std::move(*opened));
   fatal.watch(store);
   return store;
+}
+
+// A copy of the data directory that is put back continues with the present log, unless that was
+// purged past it. A member that has peers then gets their state, as after any damage.
+Result<void> Assembly::Parts::check_separate_log(const LogRecovered& found, ClusterId cluster) {
+  if (config.wal_dir.empty()) return {};
+  const std::optional<Index> end = end_of_outdated_state(*state, found);
+  if (!end) return {};
+  if (!is_only_member(found)) {
+    state->mark_damaged(error_outdated_directory.what);
+    return {};
+  }
+  log.error("node", outdated_directory_advice(config.data_dir, cluster, *end),
+            {{"state_through", *end},
+             {"log_after", found.purged.index},
+             {"log", directory.log_directory()}});
+  return tl::unexpected(error_outdated_directory);
 }
 
 // Safety: no orderly stop. It would write into whatever has taken the place of the files.

@@ -55,6 +55,19 @@ class LogFilesTest(MembersTest):
         self.one.run(named_node(self.one, "--election-timeout=500ms", "--heartbeat-interval=50ms",
                                 f"--initial-cluster=one={self.one.peer_url[7:]}", *flags))
 
+    def tear_last_write(self, folder, *flags):
+        self.serves(None, *flags, then="kept")
+        self.one.put("k", "in flight" + "x" * 100)
+        self.one.kill()
+        segment = segment_in(folder)
+        data = segment.read_bytes()
+        segment.write_bytes(data[:data.index(b"x" * 100)].ljust(len(data), b"\0"))
+
+    def assert_torn_write_is_in(self, folder):
+        copy = re.search(r'dropped an incomplete write.*"(/[^"]*/torn-[^"]*)"', self.one.log())[1]
+        self.assertTrue(pathlib.Path(copy).is_relative_to(folder), copy)
+        self.assertIn(b"in flight", pathlib.Path(copy).read_bytes())
+
 
 class DamagedTail(LogFilesTest):
     def damage_last_write(self, member, folder):
@@ -105,15 +118,9 @@ class DamagedTail(LogFilesTest):
         self.refuses(4, "a synced record is damaged")
 
     def test_a_torn_write_is_kept_in_the_file_that_the_log_names(self):
-        self.serves(None, then="kept")
-        self.one.put("k", "in flight" + "x" * 100)
-        self.one.kill()
-        segment = segment_in(self.one.data_dir)
-        data = segment.read_bytes()
-        segment.write_bytes(data[:data.index(b"x" * 100)].ljust(len(data), b"\0"))
+        self.tear_last_write(self.one.data_dir)
         self.serves("kept")
-        copy = re.search(r'dropped an incomplete write.*"(/[^"]*/torn-[^"]*)"', self.one.log())[1]
-        self.assertIn(b"in flight", pathlib.Path(copy).read_bytes())
+        self.assert_torn_write_is_in(segment_in(self.one.data_dir).parent)
 
 
 class VanishedFiles(LogFilesTest):
@@ -253,6 +260,49 @@ class WalDir(LogFilesTest):
         self.one.stop()
         self.serves("later", self.flag)
 
+    def put_back_outdated_copy(self, *flags):
+        """Of a member that runs with `k` = `copied`. Returns the current data directory."""
+        self.one.stop()
+        copy = shutil.copytree(self.one.data_dir, f"{self.folder}/copy", symlinks=True)
+        self.serves("copied", self.flag, *flags, then="later")
+        first = segment_in(self.wal)
+
+        def purged():
+            self.one.put("filler", "x" * 1_000_000)
+            self.one.call("maintenance/defragment")  # the log is purged once the state is flushed
+            return not first.exists()
+        wait_until(purged, "the log is purged")
+        self.one.stop()
+        current = shutil.move(self.one.data_dir, f"{self.folder}/current")
+        shutil.move(copy, self.one.data_dir)
+        return current
+
+    def test_a_copy_that_is_older_than_the_log_is_refused_and_the_advice_works(self):
+        self.serves(None, self.flag, then="copied")
+        current = self.put_back_outdated_copy()
+        self.refuses(4, "the data directory is older than its log", self.flag)
+        self.assertNotIn("the state is damaged", self.one.log())
+        record, snapshots, command = re.search(
+            r"delete (\S+), (\S+) and any link \S+, and run `aspenctl (.*?)`",
+            self.one.log()).groups()
+        os.remove(record)
+        shutil.rmtree(snapshots)
+        run(ASPENCTL, *command.split())
+        self.serves("copied", self.flag)
+        self.one.stop()
+        shutil.rmtree(self.one.data_dir)
+        shutil.move(current, self.one.data_dir)
+        self.serves("later", self.flag)
+
+    def test_a_copy_that_is_older_than_the_log_gets_the_state_of_its_peers(self):
+        members = [self.one, self.two, self.three]
+        for member, flags in zip(members, ([self.flag], [], [])):
+            member.start(*FAST, initial_cluster(members), *flags)
+        self.one.put("k", "copied")
+        self.put_back_outdated_copy(initial_cluster(members))
+        self.serves("later", self.flag, initial_cluster(members))
+        self.assertIn("the data directory is older than its log", self.one.log())
+
     def test_a_moved_data_directory_keeps_its_log(self):
         self.serves(None, self.flag, then="v")
         self.one.stop()
@@ -316,36 +366,48 @@ class WalDir(LogFilesTest):
         self.refuses(4, "log/ is missing", "--force-new-cluster", program=str(former))
         record, = pathlib.Path(self.one.data_dir).rglob("log-location")
         record.with_name("log").unlink()
-        shutil.move(record.read_text(), record.with_name("log"))
+        shutil.copytree(record.read_text(), record.with_name("log"))
         record.unlink()
         self.serves("rolled back", "--force-new-cluster", program=str(former))
 
 
 class FullDisk(LogFilesTest):
-    def fill(self):
-        with open(f"{self.one.data_dir}/filler", "ab", buffering=0) as file:
+    def mount(self, folder):
+        folder.mkdir(parents=True)
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=200m", "none", folder]).returncode:
+            self.skipTest("needs the right to mount")
+        self.addCleanup(subprocess.run, ["umount", "-l", folder], check=True)
+
+    def fill(self, folder):
+        with open(folder / "filler", "ab", buffering=0) as file:
             with self.assertRaisesRegex(OSError, "No space"):
                 while True:
                     file.write(bytes(1 << 20))
 
     def test_a_spare_segment_gives_way_or_the_refusal_says_what_to_free(self):
         data = pathlib.Path(self.one.data_dir)
-        data.mkdir()
-        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=200m", "none", data]).returncode:
-            self.skipTest("needs the right to mount")
-        self.addCleanup(subprocess.run, ["umount", "-l", data], check=True)
+        self.mount(data)
         self.serves(None, then="v")
         wait_until(lambda: list(data.rglob("spare-*")), "a spare segment")
         self.one.stop()
-        self.fill()
+        self.fill(data)
         self.serves("v")
         self.one.kill()
         for spare in list(data.rglob("spare-*")):
             spare.unlink()
-        self.fill()
+        self.fill(data)
         self.refuses(4, "free at least 8 MiB")
         (data / "filler").unlink()
         self.serves("v")
+
+    def test_a_torn_write_on_a_full_log_volume_is_kept_in_the_data_directory(self):
+        self.mount(self.wal)
+        self.tear_last_write(self.wal, self.flag)
+        for spare in list(self.wal.rglob("spare-*")):
+            spare.unlink()
+        self.fill(self.wal)
+        self.serves("kept", self.flag)
+        self.assert_torn_write_is_in(self.one.data_dir)
 
 
 if __name__ == "__main__":
