@@ -203,14 +203,14 @@ class Chart(unittest.TestCase):
         return notes
 
     def test_an_application_chart_keeps_its_cluster(self):
-        """The steps of docs/kubernetes/gitops.md: from a hook to a template, an upgrade, an
+        """GitOps in docs/kubernetes/install.md: from a hook to a template, an upgrade, an
         orphaning deletion, hibernation under --wait, and the uninstallation."""
         self.install("--wait")
         home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (home / "shop/templates").mkdir(parents=True)
         (home / "shop/Chart.yaml").write_text("{apiVersion: v2, name: shop, version: 1.0.0}")
-        manual = (CHART.parents[1] / "docs/kubernetes/gitops.md").read_text()
-        advised = yaml.safe_load(re.search(r"```yaml\n(.*?)```", manual, re.S)[1])
+        manual = (CHART.parents[1] / "docs/kubernetes/install.md").read_text()
+        advised = yaml.safe_load(re.search(r"## GitOps.*?```yaml\n(.*?)```", manual, re.S)[1])
         cluster = kube.Cluster("foreign", "demo")
         self.addCleanup(run, ["kubectl", "delete", "secret", "-n", "foreign", "-l", "owner=helm"])
 
@@ -261,7 +261,7 @@ class Chart(unittest.TestCase):
         kube.delete_data("foreign", "demo")
 
     def test_as_a_dependency_the_definitions_come_from_the_parents_crds(self):
-        """As docs/kubernetes/gitops.md says. The operator need not run for that."""
+        """As docs/kubernetes/install.md says. The operator need not run for that."""
         shop = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(CHART, shop / "charts/aspen")
         for folder, files in (("crds", CHART.glob("files/aspen*.yaml")),

@@ -41,7 +41,7 @@ spec:
     reason: Forbidden
     message: >-
       this cluster is a Helm hook, so every Helm upgrade would delete it and stop its pods. Make it a
-      regular template (see docs/kubernetes/gitops.md). To delete it, first remove its
+      regular template (see docs/kubernetes/install.md). To delete it, first remove its
       helm.sh/hook annotation
 ---
 apiVersion: admissionregistration.k8s.io/v1
