@@ -97,16 +97,18 @@ TEST(DataDirectory, TheKeyOfANodeIsMadeOnce) {
 // each file operation of the start; the next start ends what that one began.
 TEST(DataDirectory, AMoveThatWasCutShortIsEndedByTheNextStart) {
   std::uint64_t cuts = 0;
-  for (bool crashed = true; crashed;) {
-    crashed = false;
+  for (bool reached = true; reached;) {
+    reached = false;
     ++cuts;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
       Machine machine(seed);
       machine.fill(member(true));
-      machine.files.crash_at(machine.files.operations() + cuts);
+      const std::uint64_t operation = machine.files.operations() + cuts;
+      machine.files.crash_at(operation);
       const auto cut = machine.start();
+      // An operation that fails by itself causes no crash.
+      reached = reached || machine.files.operations() >= operation;
       if (machine.files.crashed()) {
-        crashed = true;
         machine.directory.reset();
         machine.files.restart(contract::Crash::power, machine.prng);
         const auto failed = machine.start();
