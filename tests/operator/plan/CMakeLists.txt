@@ -4,7 +4,7 @@ aspen_test(operator_plan_test LABEL unit
           recover_test.cc renew_test.cc roll_test.cc scale_test.cc schedule_test.cc silence_test.cc
           status_test.cc takeover_test.cc view_test.cc enforcement_test.cc prefix_rules_test.cc
           network_policy_test.cc ownership_test.cc address_ranges_test.cc client_access_test.cc
-          stall_test.cc
+          stall_test.cc certificate_index_test.cc
   DEPS aspen_operator_plan)
 target_compile_definitions(operator_plan_test PRIVATE
   ASPEN_RELEASE_OBJECTS="${CMAKE_CURRENT_SOURCE_DIR}")
