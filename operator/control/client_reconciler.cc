@@ -22,6 +22,10 @@ constexpr Duration renewal_check = std::chrono::hours(1);
 constexpr Duration unlisted_check = std::chrono::seconds(30);
 constexpr Duration client_retry = std::chrono::seconds(1);
 
+plan::IssuedCertificate issued_from(const CertificateFacts& leaf) {
+  return {leaf.serial, leaf.issuer, leaf.not_after};
+}
+
 bool is_usable_by(const Json* secret, const api::Client& client) {
   return secret != nullptr && (is_controlled_by(*secret, client.uid) || is_orphan(*secret));
 }
@@ -119,10 +123,6 @@ class ClientReconciler::ClientPass {
     return own ? std::optional(*std::move(leaf)) : std::nullopt;
   }
 
-  void record_certificate(const api::Client& client, const CertificateFacts& leaf) {
-    record_.certificates.record(client, {leaf.serial, leaf.issuer, leaf.not_after});
-  }
-
   // The Secrets also show certificates of release 0.5.0, and those of a pass that was cut short.
   void revoke_certificates(const KnownClients& clients) {
     crl_.emplace(CrlSecret::Ports{api_, ports_.authority, record_.certificates}, key_.name,
@@ -132,15 +132,19 @@ class ClientReconciler::ClientPass {
     const Store& secrets = ports_.caches.store(resources::client_secrets);
     for (const api::Client& client : clients.all) {
       const Object secret = secrets.find({client.space, client.secret});
-      if (const auto leaf = certificate_in(secret.get(), client)) record_certificate(client, *leaf);
+      if (const auto leaf = certificate_in(secret.get(), client))
+        record_.certificates.record(client, issued_from(*leaf));
       if (!cluster_ || plan::is_open_to(*cluster_, client.space)) allowed.push_back(client);
     }
     const std::int64_t now = unix_seconds(ports_.clock);
     if (record_.certificates.update(allowed, clients.complete_for, now) > 0) {
-      warn("RevocationListFull",
-           "More than " + std::to_string(plan::revoked_max) +
-               " certificates of deleted AspenClients have not expired, and the oldest are no "
-               "longer listed as revoked: rotate the CA");
+      report({EventType::warning,
+              "RevocationListFull",
+              "RevokeCertificates",
+              "More than " + std::to_string(plan::revoked_max) +
+                  " certificates of deleted AspenClients have not expired, and the oldest are no "
+                  "longer listed as revoked: rotate the CA",
+              {}});
     }
     if (crl_error_.empty()) crl_error_ = crl_->save(ca_->pair, now);
   }
@@ -151,15 +155,21 @@ class ClientReconciler::ClientPass {
     failed_ = failed_ || !crl_error_.empty();
     // The first failure is usually a conflict with the pass that sets the Secret's owners.
     const bool repeated = std::exchange(record_.crl_failed, !crl_error_.empty());
-    if (record_.errors.is_new("crl", repeated ? crl_error_ : ""))
-      warn("RevocationFailed", "Cannot update the revocation list: " + crl_error_);
+    if (record_.errors.is_new("crl", repeated ? crl_error_ : "")) {
+      report({EventType::warning,
+              "RevocationFailed",
+              "RevokeCertificates",
+              "Cannot update the revocation list: " + crl_error_,
+              {}});
+    }
   }
 
-  void warn(const char* reason, const std::string& message) {
-    ports_.log.warn("clients", message, {{"cluster", to_string(key_)}});
+  // An absent cluster can have no Event.
+  void report(Event event) {
+    ports_.log.warn("clients", event.note, {{"cluster", to_string(key_)}});
     if (resource_ == nullptr) return;
-    ports_.events.record({EventType::warning, reason, "RevokeCertificates", message,
-                          ObjectReference::of(*resource_)});
+    event.regarding = ObjectReference::of(*resource_);
+    ports_.events.record(std::move(event));
   }
 
   // The CA that the client may use. The error is the message for its status.
@@ -229,7 +239,7 @@ class ClientReconciler::ClientPass {
     const auto content = read_secret(*secret);
     const auto facts = content ? ports_.authority.inspect(content->pair.certificate)
                                : Result<CertificateFacts>(fail(Code::corrupt, "no certificate"));
-    if (facts) record_certificate(client, *facts);
+    if (facts) record_.certificates.grant(client, issued_from(*facts));
     return facts ? facts->not_after : 0;
   }
 
@@ -257,6 +267,8 @@ class ClientReconciler::ClientPass {
         plan::plan_credential(*cluster_, client, facts_of(client, present.get()));
     status.not_after = present ? client.status.not_after : 0;
     if (!wanted) return status;
+    if (const auto leaf = certificate_in(present.get(), client))
+      record_.certificates.grant(client, issued_from(*leaf));
     const auto issued = issue(api, client, *authority, present.get());
     if (issued) {
       status.not_after = *issued;

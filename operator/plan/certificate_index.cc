@@ -54,7 +54,13 @@ void CertificateIndex::merge_holders(const api::Json& holders, Entry entry) {
 
 void CertificateIndex::record(const api::Client& client, const IssuedCertificate& certificate) {
   ASPEN_ASSERT(!certificate.serial.empty());
-  entries_[certificate.serial] = {certificate.issuer, holder_of(client), certificate.not_after};
+  Entry& entry = entries_[certificate.serial];
+  entry = {certificate.issuer, holder_of(client), certificate.not_after, entry.revoked};
+}
+
+void CertificateIndex::grant(const api::Client& client, const IssuedCertificate& certificate) {
+  record(client, certificate);
+  entries_.at(certificate.serial).revoked = false;
 }
 
 std::size_t CertificateIndex::update(const std::vector<api::Client>& allowed,
@@ -66,8 +72,8 @@ std::size_t CertificateIndex::update(const std::vector<api::Client>& allowed,
   for (const api::Client& client : allowed) holders.insert(holder_of(client));
   std::vector<std::pair<std::int64_t, std::string>> by_expiry;
   for (auto& [serial, entry] : entries_) {
-    if (known(entry.holder.substr(0, entry.holder.find('/'))))
-      entry.revoked = !holders.contains(entry.holder);
+    const std::string space = entry.holder.substr(0, entry.holder.find('/'));
+    entry.revoked = entry.revoked || (known(space) && !holders.contains(entry.holder));
     if (entry.revoked) by_expiry.emplace_back(entry.not_after, serial);
   }
   if (by_expiry.size() <= revoked_max) return 0;

@@ -1,8 +1,9 @@
 // The certificates that AspenClients have been given, and which of them are revoked. A certificate
-// belongs to one resource, by its uid. It is revoked while that resource may not use the cluster,
+// belongs to one resource, by its uid. It is revoked once that resource may not use the cluster,
 // so neither a new AspenClient of the same name nor a cluster without authentication admits it.
 //
-// A revocation follows the facts in both directions: a cache that lags cannot make it permanent.
+// Only grant() ends a revocation: for a certificate in the Secret of a client that is entitled to
+// one. So a cache that lags locks nobody out for good, and a missing fact admits nobody.
 #pragma once
 
 #include <cstddef>
@@ -34,6 +35,8 @@ class CertificateIndex {
   // The certificate is this client's, also if it was another's: a restored AspenClient has a new
   // uid, and adopts its Secret.
   void record(const api::Client& client, const IssuedCertificate& certificate);
+  // Likewise, and it is valid.
+  void grant(const api::Client& client, const IssuedCertificate& certificate);
   // Revokes the certificates of all but `allowed`, in the namespaces whose clients are known.
   // Forgets expired ones and, beyond revoked_max, the revoked ones that expire first. Returns how
   // many of those.

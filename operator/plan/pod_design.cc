@@ -56,6 +56,14 @@ bool skips_release(const PodDesign& written, const api::Spec& spec) {
   return !release_between(version->get<std::string>(), spec.version).empty();
 }
 
+bool has_volume(const Json& pod, const char* name) {
+  const Json* const volumes = look(&pod, {"volumes"});
+  return volumes != nullptr && std::ranges::any_of(*volumes, [name](const Json& volume) {
+           const Json* const found = look(&volume, {"name"});
+           return found != nullptr && *found == name;
+         });
+}
+
 // The image's repository and the pull secrets may have been other ones than the operator's of now.
 Defaults defaults_in(const Json& pod, const api::Spec& spec, Defaults defaults) {
   const std::string image = image_in(pod);
@@ -65,6 +73,7 @@ Defaults defaults_in(const Json& pod, const api::Spec& spec, Defaults defaults) 
   if (colon != std::string::npos && colon > 0 && image.substr(colon + 1) == version) {
     defaults.image_repository = image.substr(0, colon);
   }
+  defaults.mounts_crl = has_volume(pod, "crl");
   defaults.pull_secrets.clear();
   const Json* const secrets = look(&pod, {"imagePullSecrets"});
   for (const Json& secret : secrets == nullptr ? Json::array() : *secrets) {
@@ -73,13 +82,6 @@ Defaults defaults_in(const Json& pod, const api::Spec& spec, Defaults defaults) 
   }
   ASPEN_ASSERT(!defaults.image_repository.empty());
   return defaults;
-}
-
-bool has_scratch(const Json& pod) {
-  const Json* const volumes = look(&pod, {"volumes"});
-  return volumes != nullptr && volumes->is_array() &&
-         std::ranges::any_of(
-             *volumes, [](const Json& volume) { return look(&volume, {"emptyDir"}) != nullptr; });
 }
 
 // The first release gave its nodes a directory /tmp, which they do not use.
@@ -106,7 +108,7 @@ PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,
   // Made a moment ago, and bare still.
   if (look(pod, {"volumes"}) == nullptr) return draw_pods(cluster, defaults);
   Defaults then = defaults_in(*pod, cluster.spec, defaults);
-  const bool first = has_scratch(*pod);
+  const bool first = has_volume(*pod, "tmp");
   if (first) then.pod_user = Defaults().pod_user;
   PodDesign design = draw_pods(cluster, then);
   // Another one was asked for while no operator looked.

@@ -73,9 +73,8 @@ const char* peer_transport(const api::Spec& spec, const Defaults& defaults) {
   return spec.peer_transport == api::PeerTransport::quic || older ? "quic" : "quic-or-tcp";
 }
 
-// Pods of 0.5.0 must not restart for it.
 bool checks_revocation(const api::Spec& spec, const Defaults& defaults) {
-  return spec.tls == api::TlsMode::managed && !is_before(node_version(spec, defaults), "0.6.0");
+  return spec.tls == api::TlsMode::managed && defaults.mounts_crl;
 }
 
 // Empty: all of it.

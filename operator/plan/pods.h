@@ -37,6 +37,7 @@ struct Defaults {
   std::string lease{};
   // User and group of the pods. Nothing: they are set by whoever admits pods, as OpenShift does.
   std::optional<int> pod_user = 65'532;
+  bool mounts_crl = true;  // false only to reproduce pods that were made without the list
 };
 
 // Sets the pod's ServiceAccount, unless `name` is empty.

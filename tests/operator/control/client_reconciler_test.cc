@@ -152,6 +152,29 @@ TEST_F(ClientReconcilerTest, AClientIsRevokedWhileItsClusterIsAbsentOrRefusesIts
   EXPECT_TRUE(is_revoked(web));
 }
 
+TEST_F(ClientReconcilerTest, OnlyAnEntitledClientGetsARevokedCertificateBack) {
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  ask_full("green", "shop");
+  reconcile();
+  const std::string serial = serial_of("green", "shop");
+  Json copy = secret("green", "shop");
+  for (const char* name : {"ownerReferences", "uid", "resourceVersion"})
+    copy["metadata"].erase(name);
+  world_.ask_for(1);
+  reconcile();
+  ASSERT_TRUE(is_revoked(serial));
+  world_.kube.erase(resources::aspen_clusters, world_.key);
+  world_.kube.put(resources::secrets, copy);
+  reconcile();
+  EXPECT_TRUE(is_revoked(serial)) << "without a cluster";
+  world_.ask_for(1, {{"clientNamespaces", {"*"}}});
+  reconcile();
+  EXPECT_TRUE(is_revoked(serial)) << "without the owner's consent";
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  reconcile();
+  EXPECT_FALSE(is_revoked(serial));
+}
+
 TEST_F(ClientReconcilerTest, AnInheritedCertificateIsRecordedAndADamagedListIsRepaired) {
   inherit("shop");
   const std::string serial = serial_of("blue", "shop");

@@ -18,7 +18,7 @@ class CertificateIndexTest : public testing::Test {
     return made;
   }
   void issue(const api::Client& holder, const std::string& serial, std::int64_t days = 90) {
-    index_.record(holder, {serial, "ca", start + days * day});
+    index_.grant(holder, {serial, "ca", start + days * day});
   }
   // As the next operator reads them.
   std::string revoked(const std::vector<api::Client>& allowed, std::int64_t days = 0) {
@@ -53,13 +53,16 @@ TEST_F(CertificateIndexTest, EveryCertificateOfAClientEndsWithItAndNotWithItsNam
   EXPECT_EQ(revoked({second_}), "") << "it has adopted the Secret";
 }
 
-TEST_F(CertificateIndexTest, AnUnlistedNamespaceChangesNothingAndALateClientIsAdmitted) {
+TEST_F(CertificateIndexTest, AnUnlistedNamespaceChangesNothingAndOnlyAGrantEndsARevocation) {
   issue(first_, "A");
   issue(second_, "B");
   EXPECT_EQ(revoked({second_}), "A");
   unlisted_ = "blue";
   EXPECT_EQ(revoked({}), "A");
   unlisted_.clear();
+  index_.record(first_, {"A", "ca", start + day});
+  EXPECT_EQ(revoked({first_, second_}), "A");
+  issue(first_, "A");
   EXPECT_EQ(revoked({first_, second_}), "");
 }
 

@@ -170,7 +170,7 @@ class AccessWorld {
       if (!plan.issue && !by_bug) continue;
       secrets_.insert(user);
       certificates_[client.uid] = user;
-      index_.record(client, {client.uid, "ca", 1});
+      index_.grant(client, {client.uid, "ca", 1});
     }
     revoke();
   }

@@ -84,7 +84,7 @@ TEST(PodDesignTest, MembersWithTlsReadTheRevocationList) {
     return configured;
   };
   EXPECT_TRUE(reads_list({{"version", "0.6.0"}}));
-  EXPECT_FALSE(reads_list({{"version", "0.5.0"}}));
+  EXPECT_TRUE(reads_list({{"version", "0.5.0"}, {"image", "own/node:1"}}));
   EXPECT_FALSE(reads_list({{"version", "0.6.0"}, {"tls", {{"mode", "Disabled"}}}}));
 }
 
