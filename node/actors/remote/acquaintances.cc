@@ -36,6 +36,10 @@ std::uint64_t sum_of(const Acquaintance& node, std::uint64_t list) noexcept {
   return mixed(node.id + mixed(node.incarnation.low + mixed(node.pulse + mixed(list + 1))));
 }
 
+bool is_alias(const Acquaintances::Contact& contact) noexcept {
+  return node_id_of(contact.address) != contact.id;
+}
+
 Mark mark_of(const Acquaintance& node, std::uint64_t list) noexcept {
   return {node.id, node.incarnation, node.pulse, node.doubted, list};
 }
@@ -69,6 +73,17 @@ Acquaintances::Acquaintances(Acquaintance self, const std::vector<std::string>& 
 
 bool Acquaintances::contact(NodeId id) const noexcept {
   return std::ranges::any_of(contacts_, [id](const Contact& each) { return each.id == id; });
+}
+
+// Of several contacts that lead to it, the first that answered last time.
+const std::string& Acquaintances::dial_address(const Known& known) const {
+  const Contact* best = nullptr;
+  for (const Contact& each : contacts_) {
+    if (each.id != known.peer().id) continue;
+    if (each.error.code == Code::ok) return each.address;
+    if (best == nullptr) best = &each;
+  }
+  return best == nullptr ? known.node.address : best->address;
 }
 
 // The one that has been away for longest gives way.
@@ -209,8 +224,8 @@ void Acquaintances::find_at(const PeerId& peer, const Acquaintance& node, Instan
   admit(peer, node.name, false, now);
   const auto known = known_.find(peer.id);
   if (known == known_.end()) return;
-  // Who is linked has said itself at which address it is reached.
-  if (!known->second.linked) known->second.node.address = node.address;
+  // Until the node says which address it advertises.
+  if (known->second.node.address.empty()) known->second.node.address = node.address;
   moved_ = true;
 }
 
@@ -373,16 +388,16 @@ std::uint64_t Acquaintances::wanted_sum(Instant now) const noexcept {
 
 Config Acquaintances::config(Instant now) const {
   Config config;
-  const auto add = [&config](const Acquaintance& node) {
+  const auto add = [&config](const Acquaintance& node, const std::string& address) {
     Member member;
     member.peer.id = NodeId(node.id);
     member.name = node.name;
-    member.peer_address = node.address;
+    member.peer_address = address;
     config.members.push_back(std::move(member));
   };
-  add(self_);
+  add(self_, self_.address);
   for (const auto& [id, known] : known_) {
-    if (wanted(known, now)) add(known.node);
+    if (wanted(known, now)) add(known.node, dial_address(known));
   }
   std::ranges::sort(config.members, {}, [](const Member& member) { return member.peer.id; });
   return config;
@@ -500,7 +515,9 @@ std::vector<Acquaintances::Contact*> Acquaintances::due(Instant now) {
   for (Contact& each : contacts_) {
     if (each.self || each.asked || now < each.next) continue;
     const auto known = known_.find(each.id);
-    if (known == known_.end() || known->second.given_up) due.push_back(&each);
+    const bool lost = known == known_.end() || known->second.given_up;
+    if (lost || (is_alias(each) && !known->second.linked && wanted(known->second, now)))
+      due.push_back(&each);
   }
   return due;
 }

@@ -16,7 +16,9 @@
 // for this node alone, and is dialled until there is a link.
 //
 // Contacts are the addresses that a program was started with: the node there is asked who it is
-// until it is known, and again when it was given up.
+// until it is known, and again when it was given up. That node is dialled there and nowhere else,
+// whatever it advertises, because the address may be a tunnel or have a pinned key. Such an alias
+// can also lead to another node next time, so it is asked again whenever the link is missing.
 //
 // A node is confined if it is in direct mode, or known only through a stream that the program
 // brought. It is dialled only if it is a contact, nothing about it is passed on, and what it says
@@ -199,6 +201,7 @@ class Acquaintances {
 
   [[nodiscard]] Heard hear_of_self(const Acquaintance& node) noexcept;
   [[nodiscard]] bool contact(NodeId id) const noexcept;
+  [[nodiscard]] const std::string& dial_address(const Known& known) const;
   [[nodiscard]] bool make_room();
   void start_anew(Known& known, const Incarnation& incarnation);
   void give_up(Known& known);

@@ -166,6 +166,27 @@ TEST_F(Components, QuicChecksAPinnedKeyAndTheSecret) {
   EXPECT_EQ(ask(net::quic_transport(), address), Code::unauthenticated);
 }
 
+TEST_F(Components, APinOnAnAliasHoldsAfterAReconnect) {
+  secret = "0123456789abcdef";
+  const std::string key = file(
+      "own", authority.issue({.hosts = {}, .addresses = {}, .key = support::KeyKind::ed25519}).key);
+  serve(net::quic_transport({.key_file = key}));
+  const std::string alias = "localhost" + address.substr(address.find(':'));
+  const auto client = TcpNode::start({.name = "client",
+                                      .secret = secret,
+                                      .peers = {net::quic_public_key(key).value() + "@" + alias},
+                                      .transport = net::quic_transport()})
+                          .value();
+  const auto timeout = std::chrono::seconds(30);
+  ASSERT_TRUE(client->find<CounterProtocol>("counter", timeout));
+  server.reset();
+  serve(net::quic_transport());
+  ASSERT_TRUE(server->expose("impostor", server->system().spawn<Counter>().value()));
+  const auto found = client->find<CounterProtocol>("impostor", timeout);
+  ASSERT_FALSE(found);
+  EXPECT_EQ(found.error().code, Code::unauthenticated);
+}
+
 TEST_F(Components, QuicUsesTcpOnlyOnRequest) {
   secret = "0123456789abcdef";
   const TransportOption both = net::quic_transport({.tcp_fallback = true});
