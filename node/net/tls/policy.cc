@@ -121,19 +121,32 @@ bool lists_one_of(const PeerRules& rules, const STACK_OF(X509) * chain) {
   return false;
 }
 
-// A verified chain ends at its first anchor. A revoked CA above that counts too, if the CA file has
-// it or, as in etcd, the other side presents it.
-bool has_revoked(X509_STORE_CTX* context, const PeerRules& rules) {
+bool lists_an_issuer_of(const PeerRules& rules, X509_STORE_CTX* lookup, X509* certificate) {
   constexpr int issuers_max = 10;
-  if (lists_one_of(rules, ::X509_STORE_CTX_get0_untrusted(context))) return true;
-  X509* certificate = ::X509_STORE_CTX_get_current_cert(context);
   CertificatePtr issuer;
   for (int i = 0; i < issuers_max; ++i) {
-    if (is_listed(rules, certificate)) return true;
     X509* found = nullptr;
-    if (::X509_STORE_CTX_get1_issuer(&found, context, certificate) != 1) break;
+    if (::X509_STORE_CTX_get1_issuer(&found, lookup, certificate) != 1) break;
     issuer.reset(found);
     certificate = found;
+    if (is_listed(rules, certificate)) return true;
+  }
+  return false;
+}
+
+// For handshakes and open connections. A verified chain ends at its first anchor. A revoked CA
+// above that counts too, if the CA file has it or, as in etcd, the other side presents it.
+bool has_revoked(X509_STORE* store, const STACK_OF(X509) * verified,
+                 const STACK_OF(X509) * presented) {
+  const PeerRules* rules = rules_of(store);
+  if (rules == nullptr || rules->lists.empty() || rules->policy.unverified) return false;
+  if (lists_one_of(*rules, verified) || lists_one_of(*rules, presented)) return true;
+  const std::unique_ptr<X509_STORE_CTX, decltype(&::X509_STORE_CTX_free)> lookup(
+      ::X509_STORE_CTX_new(), ::X509_STORE_CTX_free);
+  const bool ready = lookup && ::X509_STORE_CTX_init(lookup.get(), store, nullptr, nullptr) == 1;
+  ASPEN_ASSERT(ready);
+  for (int i = 0; i < sk_X509_num(verified); ++i) {
+    if (lists_an_issuer_of(*rules, lookup.get(), sk_X509_value(verified, i))) return true;
   }
   return false;
 }
@@ -164,12 +177,13 @@ int judge_certificate(int good, X509_STORE_CTX* context) {
     return usage && has_client_usage_for_go(context) ? verdict(X509_V_OK)
                                                      : name_skipped_anchor(0, context);
   }
-  X509* certificate = ::X509_STORE_CTX_get_current_cert(context);
-  if (!rules->lists.empty() && has_revoked(context, *rules))
+  if (::X509_STORE_CTX_get_error_depth(context) > 0) return 1;
+  if (has_revoked(::X509_STORE_CTX_get0_store(context), ::X509_STORE_CTX_get0_chain(context),
+                  ::X509_STORE_CTX_get0_untrusted(context))) {
     return verdict(X509_V_ERR_CERT_REVOKED);
-  const bool own = ::X509_STORE_CTX_get_error_depth(context) == 0;
-  return own && !has_allowed_name(certificate, rules->policy) ? verdict(X509_V_ERR_CERT_REJECTED)
-                                                              : 1;
+  }
+  X509* certificate = ::X509_STORE_CTX_get_current_cert(context);
+  return has_allowed_name(certificate, rules->policy) ? 1 : verdict(X509_V_ERR_CERT_REJECTED);
 }
 
 }  // namespace
@@ -232,8 +246,8 @@ bool restrict_peers(SSL_CTX* context, const Certificates& certificates) {
 }
 
 bool revokes(const SSL_CTX* context, const SSL* connection) {
-  const PeerRules* rules = rules_of(::SSL_CTX_get_cert_store(context));
-  return rules != nullptr && lists_one_of(*rules, ::SSL_get0_verified_chain(connection));
+  return has_revoked(::SSL_CTX_get_cert_store(context), ::SSL_get0_verified_chain(connection),
+                     ::SSL_get_peer_cert_chain(connection));
 }
 
 bool verifies_peers(const SSL_CTX* context) {

@@ -33,8 +33,8 @@ namespace aspen::net::tls {
 // bundle: its signature and its dates are not checked. False if the lists are malformed.
 [[nodiscard]] bool restrict_peers(SSL_CTX* context, const Certificates& certificates);
 
-// Whether the context's lists name a certificate by which the connection was verified, perhaps in
-// an earlier context.
+// Whether the context's lists would refuse the handshake of this connection, which an earlier
+// context may have verified.
 [[nodiscard]] bool revokes(const SSL_CTX* context, const SSL* connection);
 
 // False if the context accepts any certificate, whose names then prove nothing.

@@ -53,6 +53,14 @@ def tls(name=None, version=None, ciphers=None):
     return context
 
 
+def asks(connection):
+    try:
+        connection.request("GET", "/version")
+        return bool(connection.getresponse().read())
+    except OSError:
+        return False
+
+
 def jwt(method, key, **claims):
     text = url_base64({"alg": method}) + "." + url_base64(claims)
     if method == "HS256":
@@ -157,13 +165,6 @@ class Tls(SecurityTest):
         self.assertTrue(admits(member, tls("c")))
 
     def test_a_revocation_closes_the_connections_of_that_certificate_alone(self):
-        def asks(connection):
-            try:
-                connection.request("GET", "/version")
-                return bool(connection.getresponse().read())
-            except OSError:
-                return False
-
         revoke("client.crl", "c")
         member, = self.start([*mutual_tls(), "--client-crl-file", path("client.crl")],
                              client="https")

@@ -6,10 +6,10 @@ import pathlib
 import ssl
 import unittest
 
-from members import ASPEN_ETCD, MembersTest, start_cluster
+from members import ASPEN_ETCD, MembersTest, start_cluster, wait_until
 from conversion import ASPENCTL, ETCD, run
 from certificates import openssl
-from security_test import admits, connect, issue, revoke
+from security_test import admits, asks, connect, issue, revoke
 from switch_test import aspenctl
 from verdict import skip_without
 
@@ -123,6 +123,22 @@ class Trust(MembersTest):
         member = self.serve("ca middle issuing", "--client-crl-file", "revoked.pem", own="leaf")
         self.assertTrue(admits(member, presenting("direct")))
         self.assertFalse(admits(member, presenting("leaf")))
+
+    def test_revoking_a_ca_above_the_anchor_closes_open_connections(self):
+        for trusted, chain in (("ca middle issuing", "leaf"),
+                               ("ca issuing", "leaf issuing middle")):
+            revoke("revoked.pem", "sibling")
+            member = self.serve(trusted, "--client-crl-file", "revoked.pem")
+            with (connect(member, presenting("direct")) as valid,
+                  connect(member, presenting(chain)) as revoked):
+                self.assertTrue(asks(valid) and asks(revoked))
+                kept = valid.sock
+                revoke("revoked.pem", "middle")
+                wait_until(lambda: not asks(revoked), "the open connection is closed")
+                self.assertTrue(asks(valid))
+                self.assertIs(valid.sock, kept)
+            self.assertFalse(admits(member, presenting(chain)))
+            member.kill()
 
     def test_peers_trust_an_intermediate_ca(self):
         for transport in ("tcp", "quic"):
