@@ -354,7 +354,9 @@ CommandLine parse_command_line(const std::vector<std::string>& arguments,
   const auto told = settings.read_command_line(arguments);
   if (!told) return usage_error(told.error());
   if (!told->empty()) return CommandLine{std::nullopt, *told, {}, 0};
+  if (auto wrong = empty_safeguard(settings)) return usage_error(*wrong);
   if (auto wrong = mistyped_safeguard(environment)) return usage_error(*wrong);
+  if (auto wrong = misnamed_safeguard(environment, settings)) return usage_error(*wrong);
   std::vector<std::string> warnings = settings.read_environment(environment);
   if (!settings["config"].empty()) {
     auto warned = read_config_file(settings["config"], settings);

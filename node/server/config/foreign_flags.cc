@@ -114,6 +114,47 @@ bool is_safeguard(std::string_view key) {
          key.starts_with("listen-") || key.starts_with("initial-cluster");
 }
 
+bool is_switched_off(std::string_view value) {
+  const std::string text = lower_case(value);
+  return text.empty() || text == "false" || text == "f" || text == "0";
+}
+
+// Of the operator, of aspenctl, of the tests, and of a Docker link to a container named aspen.
+bool is_for_another_program(std::string_view key) {
+  constexpr std::string_view owners[] = {"operator-", "backup-",      "test-",
+                                         "kube-",     "cert-manager", "env-"};
+  return std::ranges::any_of(owners, [key](auto owner) { return key.starts_with(owner); });
+}
+
+bool is_etcd_safeguard(std::string_view key) {
+  constexpr std::string_view others[] = {"key-file",
+                                         "peer-key-file",
+                                         "peer-client-key-file",
+                                         "peer-skip-client-san-verification",
+                                         "cipher-suites",
+                                         "host-whitelist",
+                                         "auth-token"};
+  return find_flag(key) != nullptr && (is_safeguard(key) || std::ranges::count(others, key) > 0);
+}
+
+// The flag that the words of an unknown key ask for; empty if they name no protection.
+std::string flag_asked_for(const std::string& key) {
+  const auto has = [words = "-" + key + "-"](std::initializer_list<std::string> any) {
+    return std::ranges::any_of(any, [&words](const std::string& word) {
+      const std::string begun = "-" + word;
+      return words.find(begun + "-") != std::string::npos ||
+             words.find(begun + "s-") != std::string::npos ||
+             words.find(begun + "file-") != std::string::npos;
+    });
+  };
+  const std::string tls = has({"peer"}) ? "peer-tls-" : "client-tls-";
+  if (has({"crl"})) return tls + "crl";
+  if (has({"ca", "cacert", "clientca", "rootca", "mtls"})) return tls + "ca";
+  if (has({"tls", "ssl"}) && has({"key"})) return tls + "key";
+  if (has({"tls", "ssl", "https", "cert", "certificate", "tlscert"})) return tls + "cert";
+  return has({"config", "configuration", "conf", "cfg"}) ? "config" : "";
+}
+
 }  // namespace
 
 std::string about_foreign_flag(std::string_view key, const GivenValues& given) {
@@ -153,8 +194,7 @@ std::optional<std::string> ignored_protection(const std::vector<std::string>& en
   for (const std::string& variable : environment) {
     const std::string name = variable.substr(0, variable.find('='));
     if (!name.starts_with(etcd_prefix) || variable.size() <= name.size() + 1) continue;
-    const std::string value = lower_case(variable.substr(name.size() + 1));
-    if (value == "false" || value == "f" || value == "0") continue;
+    if (is_switched_off(variable.substr(name.size() + 1))) continue;
     for (const auto& [flag, own] : protections) {
       if (flag != flag_of_variable(name) || (!own.empty() && !settings[own].empty())) continue;
       return "the node would run without the protection of " + name +
@@ -178,6 +218,34 @@ std::optional<std::string> mistyped_safeguard(const std::vector<std::string>& en
     const bool typo = distance(near) <= typo_distance_max && is_safeguard(near.name);
     if (meant == name || (!typo && !is_security_key(key))) continue;
     return ("unknown environment variable " + name).append("; did you mean " + meant + "?");
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> misnamed_safeguard(const std::vector<std::string>& environment,
+                                              const platform::Settings& settings) {
+  for (const std::string& variable : environment) {
+    const std::string name = variable.substr(0, variable.find('='));
+    if (!name.starts_with(node_program.variable_prefix) || is_no_setting(name)) continue;
+    if (name == variable || is_switched_off(variable.substr(name.size() + 1))) continue;
+    const std::string key = flag_of_variable(name);
+    if (settings.is_flag(key) || is_for_another_program(key)) continue;
+    const std::string asked = flag_asked_for(key);
+    if (asked.empty() && !is_etcd_safeguard(key)) continue;
+    const std::string advice = about_foreign_flag(key, {});
+    return ("unknown environment variable " + name)
+        .append(": ")
+        .append(advice.empty() ? "unset it, and use --" + asked + " (see --help)" : advice);
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> empty_safeguard(const platform::Settings& settings) {
+  for (const platform::Flag& flag : node_program.flags) {
+    const std::string_view key = flag.name;
+    if (!is_security_key(key) && key != "config" && key != "root-common-name") continue;
+    if (!settings.is_given(key) || !settings[key].empty()) continue;
+    return settings.refuse(key, "the value is empty: give one, or leave the flag out");
   }
   return std::nullopt;
 }

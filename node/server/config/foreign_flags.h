@@ -32,4 +32,13 @@ using platform::GivenValues;
 [[nodiscard]] std::optional<std::string> mistyped_safeguard(
     const std::vector<std::string>& environment);
 
+// The same for one that has the name of such a flag of etcd, or whose words ask for TLS, a CA, a
+// revocation list or a configuration file. The advice is for aspen-node.
+[[nodiscard]] std::optional<std::string> misnamed_safeguard(
+    const std::vector<std::string>& environment, const platform::Settings& settings);
+
+// The refusal of a security flag with an empty value, which an unset shell variable gives.
+// Precondition: `settings` have read only the command line.
+[[nodiscard]] std::optional<std::string> empty_safeguard(const platform::Settings& settings);
+
 }  // namespace aspen::config

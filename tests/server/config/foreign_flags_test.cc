@@ -92,6 +92,52 @@ TEST(ForeignFlags, AMistypedVariableThatShouldProtectTheNodeIsRefused) {
   }
 }
 
+TEST(ForeignFlags, AMisnamedVariableThatShouldProtectTheNodeIsRefused) {
+  const std::pair<std::string, std::string> wrong[] = {
+      {"ASPEN_TRUSTED_CA_FILE", "use --client-tls-ca"},
+      {"ASPEN_CLIENT_CERT_AUTH", "use --client-tls-ca"},
+      {"ASPEN_KEY_FILE", "use --client-tls-key"},
+      {"ASPEN_LISTEN_CLIENT_URLS", "use --listen-client"},
+      {"ASPEN_CIPHER_SUITES", "no equivalent"},
+      {"ASPEN_CONFIG_FILE", "use --config"},
+      {"ASPEN_CONFIGFILE", "use --config"},
+      {"ASPEN_CLIENT_CA", "use --client-tls-ca"},
+      {"ASPEN_CLIENT_CRL", "use --client-tls-crl"},
+      {"ASPEN_PEER_CAFILE", "use --peer-tls-ca"},
+      {"ASPEN_TLS_CERT", "use --client-tls-cert"},
+      {"ASPEN_SSL_KEY", "use --client-tls-key"}};
+  for (const auto& [name, advice] : wrong) {
+    const CommandLine line = start_with_variable(name + "=hunter2");
+    EXPECT_EQ(line.exit_status, 2) << name;
+    EXPECT_TRUE(mentions(line.text, name) && mentions(line.text, advice)) << line.text;
+    EXPECT_FALSE(mentions(line.text, "hunter2"));
+    EXPECT_TRUE(start_with_variable(name + "=").config) << name;
+    EXPECT_TRUE(start_with_variable(name + "=false").config) << name;
+  }
+}
+
+TEST(ForeignFlags, VariablesOfOtherProgramsAreNotRefused) {
+  for (const std::string name :
+       {"ASPEN_BACKUP_KEY_FILE", "ASPEN_LOCK_KEY", "ASPEN_ENDPOINTS", "ASPEN_FROM_PASSWORD",
+        "ASPEN_OPERATOR_TLS_CERT", "ASPEN_TEST_KUBECONFIG", "ASPEN_CERT_MANAGER", "ASPEN_CCACHE",
+        "ASPEN_DEBUG", "ASPEN_CLIENT_PORT_2379_TCP", "ASPEN_CLIENT_SERVICE_PORT_TLS",
+        "ASPEN_CONFIG_SERVICE_HOST", "ASPEN_CA_PORT", "ASPEN_ENV_ASPEN_CONFIG"}) {
+    EXPECT_TRUE(start_with_variable(name + "=x").config) << name;
+  }
+}
+
+TEST(ForeignFlags, AnEmptyValueOfASecurityFlagIsRefused) {
+  for (const std::string flag : {"--client-tls-ca", "--client-tls-cert", "--peer-tls-crl",
+                                 "--peer-secret-file", "--oidc-ca", "--audit-log", "--config"}) {
+    for (const CommandLine& line :
+         {parse_command_line({flag, ""}, {}), parse_command_line({flag + "="}, {})}) {
+      EXPECT_EQ(line.exit_status, 2) << flag;
+      EXPECT_TRUE(mentions(line.text, flag + " '': the value is empty")) << line.text;
+    }
+  }
+  EXPECT_TRUE(parse_command_line({"--wal-dir="}, {"ASPEN_CLIENT_TLS_CA="}).config);
+}
+
 TEST(ForeignFlags, ARefusalNamesTheEtcdVariables) {
   const CommandLine line = parse_command_line({}, {"ETCD_NAME=n1"});
   EXPECT_EQ(line.exit_status, 2);
