@@ -1,6 +1,7 @@
 // The assembly's state store, log and disk budget.
 #include <unistd.h>
 
+#include <filesystem>
 #include <functional>
 #include <utility>
 
@@ -8,8 +9,12 @@
 #include "node/base/limits.h"
 #include "node/base/membership.h"
 #include "node/kv/read_state.h"
+#include "node/kv/store.h"
+#include "node/replica/repair/damage.h"
 #include "node/server/assembly_parts.h"
+#include "node/storage/data_directory/etcd_layout.h"
 #include "node/storage/data_directory/log_location.h"
+#include "node/storage/snapshot/part_directory.h"
 #include "node/storage/wal/segment_log.h"
 
 namespace aspen {
@@ -28,8 +33,9 @@ std::string damaged_log_remedy(const config::NodeConfig& config, ClusterId clust
          directory + " --give-up " + to_hex(cluster.value) + " --drop-damaged-tail`";
 }
 
-constexpr Error error_outdated_directory{Code::corrupt,
-                                         "the data directory is older than its log in --wal-dir"};
+constexpr Error error_outdated_directory{Code::corrupt, replica::outdated_damage};
+constexpr Error error_outdated_log{Code::corrupt,
+                                   "the log in --wal-dir is older than the data directory"};
 
 // The end of a state that the log cannot continue. A log that begins after entry 1 is that of a
 // restore, whose missing state has its own message.
@@ -46,18 +52,60 @@ bool is_only_member(const LogRecovered& log) {
   return newest && decode_config(newest->payload.view()).value_or(Config{}).members.size() == 1;
 }
 
+std::string give_up_command(const std::string& directory, ClusterId cluster) {
+  return "`aspenctl recover --data-dir " + data_directory::data_dir_flag_of(directory) +
+         " --give-up " + to_hex(cluster.value) + "`";
+}
+
+// aspen-etcd renames the node's folder at every start, so a message must not name it.
+std::string lasting_name_of(const std::string& directory) {
+  std::string given = data_directory::data_dir_flag_of(directory);
+  std::error_code error;
+  if (std::filesystem::equivalent(given, directory, error)) return given;
+  return "the folder with the highest number in " + given + data_directory::etcd_root;
+}
+
 std::string outdated_directory_advice(const std::string& directory, ClusterId cluster, Index end) {
   std::string advice =
       "the log in --wal-dir begins after the end of the state: the data directory is a copy that "
-      "was put back without its log, or has lost files of state/. Put back the current data "
-      "directory, or the log that was copied with this one, or restore a backup";
+      "was put back without its log, or has lost files of state/. Stop the service. Then put back "
+      "the current data directory, or the log that was copied with this one, or restore a backup";
   if (end == Index()) return advice;
-  const std::string folder = directory + "/";
-  return advice + ". To give up the writes since the copy instead, delete " + folder +
-         data_directory::log_location_file + ", " + folder + data_directory::snapshots_folder +
-         " and any link " + folder + data_directory::log_folder +
-         ", and run `aspenctl recover --data-dir " + data_directory::data_dir_flag_of(directory) +
-         " --give-up " + to_hex(cluster.value) + "`";
+  return advice + ". To give up the writes since the copy instead, delete " +
+         data_directory::log_location_file + ", " + data_directory::snapshots_folder +
+         " and any link " + data_directory::log_folder + " in " + lasting_name_of(directory) +
+         ", and run " + give_up_command(directory, cluster);
+}
+
+// The end of a state that is ahead of the log. A new log is still to get its first entries, and
+// one that lags behind an installed snapshot is still to be reset (LogOpener).
+std::optional<Index> end_of_newer_state(const StateStore& state, const LogRecovered& log,
+                                        FileSystem& files, const std::string& snapshots) {
+  if (state.damage() || log.last == Index()) return std::nullopt;
+  const Result<kv::State> read = kv::read_state(state);
+  if (!read || read->applied.index <= log.last) return std::nullopt;
+  if (snapshot::keeps_manifest_of(files, snapshots, read->applied).value_or(true)) {
+    return std::nullopt;
+  }
+  return read->applied.index;
+}
+
+// The state knows the members better than the older log.
+std::string outdated_log_advice(const StateStore& state, const std::string& directory,
+                                ClusterId cluster) {
+  const std::string advice =
+      "the log in --wal-dir ends before the state: it is a copy that was put back without its data "
+      "directory, or has lost its newest files. Stop the service. Then put back the current log, "
+      "or ";
+  const auto entry = kv::read_config(state);
+  const Config members =
+      entry && *entry ? decode_config((*entry)->payload.view()).value_or(Config{}) : Config{};
+  if (members.members.size() != 1) {
+    return advice + "replace this member (docs/operations/cluster.md)";
+  }
+  return advice +
+         "restore a backup. To give up the writes that only the current log has instead, run " +
+         give_up_command(directory, cluster);
 }
 
 void report_torn_tail(LogSink& log, const storage::wal::TornTail& torn, Index last) {
@@ -143,6 +191,14 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
 // purged past it. A member that has peers then gets their state, as after any damage.
 Result<void> Assembly::Parts::check_separate_log(const LogRecovered& found, ClusterId cluster) {
   if (config.wal_dir.empty()) return {};
+  const std::string snapshots = directory.snapshot_directory();
+  if (const std::optional<Index> newer = end_of_newer_state(*state, found, files, snapshots)) {
+    log.error("node", outdated_log_advice(*state, config.data_dir, cluster),
+              {{"state_through", *newer},
+               {"log_through", found.last},
+               {"log", directory.log_directory()}});
+    return tl::unexpected(error_outdated_log);
+  }
   const std::optional<Index> end = end_of_outdated_state(*state, found);
   if (!end) return {};
   if (!is_only_member(found)) {

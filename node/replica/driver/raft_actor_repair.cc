@@ -6,6 +6,7 @@
 #include "node/replica/driver/gauges.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/errors.h"
+#include "node/replica/repair/damage.h"
 
 namespace aspen::replica {
 
@@ -28,8 +29,14 @@ void RaftActor::look_after_state() noexcept {
 
 // The alarm holds here at once: clients are refused, and a leader transfers the leadership.
 void RaftActor::begin_repair(std::string damage) noexcept {
-  ports_.log.error("repair", "the state of this member is damaged: check its disk",
-                   {{"damage", damage}});
+  ports_.log.error(
+      "repair",
+      damage.ends_with(outdated_damage)
+          ? "the data directory is older than its log in --wal-dir: it is a copy that was put "
+            "back without its log, or has lost files of state/. This member gets the state of its "
+            "peers"
+          : "the state of this member is damaged: check its disk",
+      {{"damage", damage}});
   repair_.begin(std::move(damage), feed_.through());
   if (!place_.corrupt()) {
     place_.alarms.push_back({place_.identity.self.id, kv::AlarmKind::corrupt, true});

@@ -282,11 +282,13 @@ class WalDir(LogFilesTest):
         current = self.put_back_outdated_copy()
         self.refuses(4, "the data directory is older than its log", self.flag)
         self.assertNotIn("the state is damaged", self.one.log())
-        record, snapshots, command = re.search(
-            r"delete (\S+), (\S+) and any link \S+, and run `aspenctl (.*?)`",
-            self.one.log()).groups()
-        os.remove(record)
-        shutil.rmtree(snapshots)
+        record, snapshots, root, command = re.search(
+            r"delete (\S+), (\S+) and any link \S+ in the folder with the highest number in "
+            r"(\S+), and run `aspenctl (.*?)`", self.one.log()).groups()
+        self.refuses(4, "Stop the service", self.flag)  # as a service manager starts it again
+        folder = pathlib.Path(root, max(filter(str.isdigit, os.listdir(root)), key=int))
+        os.remove(folder / record)
+        shutil.rmtree(folder / snapshots)
         run(ASPENCTL, *command.split())
         self.serves("copied", self.flag)
         self.one.stop()
@@ -302,6 +304,37 @@ class WalDir(LogFilesTest):
         self.put_back_outdated_copy(initial_cluster(members))
         self.serves("later", self.flag, initial_cluster(members))
         self.assertIn("the data directory is older than its log", self.one.log())
+        self.assertNotIn("check its disk", self.one.log())
+
+    def put_back_outdated_log(self, *flags):
+        """Of a member that runs with `k` = `copied`. Returns the current log."""
+        self.one.stop()
+        copy = shutil.copytree(self.wal, f"{self.folder}/copy")
+        self.serves("copied", self.flag, *flags, then="later")
+        self.one.call("maintenance/defragment")  # flushes the state
+        self.one.stop()
+        current = shutil.move(self.wal, f"{self.folder}/current")
+        shutil.move(copy, self.wal)
+        self.refuses(4, "the log in --wal-dir is older than the data directory", self.flag, *flags)
+        return current
+
+    def test_the_only_member_with_an_older_log_is_told_how_to_recover(self):
+        self.serves(None, self.flag, then="copied")
+        self.put_back_outdated_log()
+        self.assertNotRegex(self.one.log(), "replace this member|must be replaced")
+        run(ASPENCTL, *re.search(r"run `aspenctl (.*?)`", self.one.log())[1].split())
+        self.serves("later", self.flag, then="recovered")
+
+    def test_a_member_with_an_older_log_starts_once_the_current_one_is_back(self):
+        members = [self.one, self.two, self.three]
+        for member, flags in zip(members, ([self.flag], [], [])):
+            member.start(*FAST, initial_cluster(members), *flags)
+        self.one.put("k", "copied")
+        current = self.put_back_outdated_log(initial_cluster(members))
+        self.assertIn("put back the current log, or replace this member", self.one.log())
+        shutil.rmtree(self.wal)
+        shutil.move(current, self.wal)
+        self.serves("later", self.flag, initial_cluster(members))
 
     def test_a_moved_data_directory_keeps_its_log(self):
         self.serves(None, self.flag, then="v")
