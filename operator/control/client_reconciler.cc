@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "node/base/assert.h"
 #include "operator/control/cluster_api.h"
-#include "operator/control/crl_secret.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
@@ -54,13 +54,13 @@ class ClientReconciler::ClientPass {
     const KnownClients clients = read_clients();
     write_access(clients);
     if (!current) return ReconcileResult::suspend(caches_follow);
-    ca_ = read_ca();
-    if (ca_) revoke_certificates(clients);
+    read_ca();
+    if (ca_) record_certificates(clients);
     for (const api::Client& client : clients.all) {
       if (stop_.stop_requested() || !ports_.leads()) return {true, client_retry};
       reconcile_client(client);
     }
-    if (ca_) save_certificates();
+    if (ca_) revoke_certificates(clients);
     if (failed_) return {true, client_retry};
     if (!listed && ca_) return {false, unlisted_check};
     return {false, clients.all.empty() ? Duration() : renewal_check};
@@ -101,12 +101,12 @@ class ClientReconciler::ClientPass {
   }
 
   // Also of a cluster that is absent.
-  [[nodiscard]] std::optional<SecretContent> read_ca() const {
-    if (cluster_ && cluster_->spec.tls == api::TlsMode::disabled) return std::nullopt;
+  void read_ca() {
+    if (cluster_ && cluster_->spec.tls == api::TlsMode::disabled) return;
     api::Cluster named;
     named.name = key_.name;
-    const Object secret = api_.seen(resources::secrets, secret_name(named, SecretKind::authority));
-    return secret == nullptr ? std::nullopt : read_secret(*secret);
+    ca_secret_ = api_.seen(resources::secrets, secret_name(named, SecretKind::authority));
+    if (ca_secret_ != nullptr) ca_ = read_secret(*ca_secret_);
   }
 
   // Nothing unless the Secret is the client's, and has a certificate that the CA issued for it.
@@ -124,52 +124,30 @@ class ClientReconciler::ClientPass {
   }
 
   // The Secrets also show certificates of release 0.5.0, and those of a pass that was cut short.
-  void revoke_certificates(const KnownClients& clients) {
-    crl_.emplace(CrlSecret::Ports{api_, ports_.authority, record_.certificates}, key_.name,
-                 cluster_ && !cluster_->deleting ? &*cluster_ : nullptr);
-    crl_error_ = crl_->load();
-    std::vector<api::Client> allowed;
+  void record_certificates(const KnownClients& clients) {
+    plan::CertificateIndex& index = record_.certificates.index;
+    index.merge(ca_->index);
     const Store& secrets = ports_.caches.store(resources::client_secrets);
     for (const api::Client& client : clients.all) {
       const Object secret = secrets.find({client.space, client.secret});
       if (const auto leaf = certificate_in(secret.get(), client))
-        record_.certificates.record(client, issued_from(*leaf));
-      if (!cluster_ || plan::is_open_to(*cluster_, client.space)) allowed.push_back(client);
+        index.record(client, issued_from(*leaf));
     }
+  }
+
+  void revoke_certificates(KnownClients clients) {
+    std::erase_if(clients.all, [this](const api::Client& client) {
+      return withdrawn_.contains(client.uid) ||
+             (cluster_ && !plan::is_open_to(*cluster_, client.space));
+    });
     const std::int64_t now = unix_seconds(ports_.clock);
-    if (record_.certificates.update(allowed, clients.complete_for, now) > 0) {
-      report({EventType::warning,
-              "RevocationListFull",
-              "RevokeCertificates",
-              "More than " + std::to_string(plan::revoked_max) +
-                  " certificates of deleted AspenClients have not expired, and the oldest are no "
-                  "longer listed as revoked: rotate the CA",
-              {}});
+    for (Event& event : record_.certificates.write(api_, *ca_secret_, clients, now)) {
+      ports_.log.warn("clients", event.note, {{"cluster", to_string(key_)}});
+      if (resource_ == nullptr) continue;
+      event.regarding = ObjectReference::of(*resource_);
+      ports_.events.record(std::move(event));
     }
-    if (crl_error_.empty()) crl_error_ = crl_->save(ca_->pair, now);
-  }
-
-  // With the certificates that this pass has issued.
-  void save_certificates() {
-    if (crl_error_.empty()) crl_error_ = crl_->save(ca_->pair, unix_seconds(ports_.clock));
-    failed_ = failed_ || !crl_error_.empty();
-    // The first failure is usually a conflict with the pass that sets the Secret's owners.
-    const bool repeated = std::exchange(record_.crl_failed, !crl_error_.empty());
-    if (record_.errors.is_new("crl", repeated ? crl_error_ : "")) {
-      report({EventType::warning,
-              "RevocationFailed",
-              "RevokeCertificates",
-              "Cannot update the revocation list: " + crl_error_,
-              {}});
-    }
-  }
-
-  // An absent cluster can have no Event.
-  void report(Event event) {
-    ports_.log.warn("clients", event.note, {{"cluster", to_string(key_)}});
-    if (resource_ == nullptr) return;
-    event.regarding = ObjectReference::of(*resource_);
-    ports_.events.record(std::move(event));
+    failed_ = failed_ || !record_.certificates.saved();
   }
 
   // The CA that the client may use. The error is the message for its status.
@@ -219,8 +197,8 @@ class ClientReconciler::ClientPass {
                     .make_client(client, *cluster_, authority, owned ? present : nullptr);
     if (!made) return tl::unexpected(who + " cannot be created: " + made.error().what);
     const Json* secret = present;
-    if (*made && !crl_error_.empty())
-      return tl::unexpected("no certificate is issued that could not be revoked: " + crl_error_);
+    if (const std::string why = record_.certificates.lasting_error(); *made && !why.empty())
+      return tl::unexpected("no certificate is issued that could not be revoked: " + why);
     if (*made) {
       Json& object = **made;
       // Of two clients that would adopt it, one fails.
@@ -239,7 +217,7 @@ class ClientReconciler::ClientPass {
     const auto content = read_secret(*secret);
     const auto facts = content ? ports_.authority.inspect(content->pair.certificate)
                                : Result<CertificateFacts>(fail(Code::corrupt, "no certificate"));
-    if (facts) record_.certificates.grant(client, issued_from(*facts));
+    if (facts) record_.certificates.index.grant(client, issued_from(*facts));
     return facts ? facts->not_after : 0;
   }
 
@@ -263,12 +241,13 @@ class ClientReconciler::ClientPass {
       // The records of its access outlast the absence of the cluster or of its CA.
       return {false, why, 0, client.status.access, client.status.legacy_access_to};
     }
-    auto [wanted, status] =
+    auto [wanted, status, revoked] =
         plan::plan_credential(*cluster_, client, facts_of(client, present.get()));
     status.not_after = present ? client.status.not_after : 0;
+    if (revoked) withdrawn_.insert(client.uid);
     if (!wanted) return status;
     if (const auto leaf = certificate_in(present.get(), client))
-      record_.certificates.grant(client, issued_from(*leaf));
+      record_.certificates.index.grant(client, issued_from(*leaf));
     const auto issued = issue(api, client, *authority, present.get());
     if (issued) {
       status.not_after = *issued;
@@ -306,9 +285,9 @@ class ClientReconciler::ClientPass {
   ClusterApi api_;  // in the cluster's namespace
   const Object resource_;
   std::optional<api::Cluster> cluster_;
-  std::optional<SecretContent> ca_;
-  std::optional<CrlSecret> crl_;  // if there is a CA
-  std::string crl_error_;         // why it is not current; empty: it is
+  Object ca_secret_;
+  std::optional<SecretContent> ca_;  // its content
+  std::set<std::string> withdrawn_;  // uids of clients that are not entitled to their certificate
   AccessWriter::RoleErrors access_errors_;
   bool failed_ = false;  // something must be tried again that no event will announce
 };

@@ -16,9 +16,9 @@
 #include <utility>
 
 #include "operator/control/access_writer.h"
+#include "operator/control/index_writer.h"
 #include "operator/control/own_writes.h"
 #include "operator/control/reconciler.h"
-#include "operator/plan/certificate_index.h"
 
 namespace aspen::control {
 
@@ -34,8 +34,7 @@ class ClientReconciler {
     AccessWriter access;
     OwnWrites own_writes;
     LastErrors errors;
-    plan::CertificateIndex certificates;  // also those that could not be saved yet
-    bool crl_failed = false;              // in the last pass
+    IndexWriter certificates;
   };
 
   ReconcilerPorts ports_;

@@ -7,6 +7,7 @@
 #include "operator/control/data_keeper.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
+#include "operator/plan/pods.h"
 
 namespace aspen::control {
 
@@ -74,6 +75,20 @@ StepResult<> ClusterCertificates::issue() {
   if (!clients) return tl::unexpected<Obstacle>(clients.error());
   if (all) clients_ = *std::move(clients);
   return all;
+}
+
+StepResult<> ClusterCertificates::write_crl() {
+  const auto ca = in_use() ? known(SecretKind::authority) : std::nullopt;
+  if (!ca) return {};
+  const std::string name = plan::crl_secret_name(cluster_.name);
+  const auto present = ports_.children.find(resources::secrets, name);
+  if (!present) return tl::unexpected<Obstacle>(present.error());
+  auto made = SecretMaker(ports_.authority, now_).make_crl(cluster_, *ca, present->get());
+  if (!made) return Obstacle::failed("Secret " + name + ": " + made.error().what);
+  const StepResult<> written = *made ? write(**std::move(made), *present) : StepResult<>();
+  // No pod may be restarted while there is no list to mount.
+  const bool refused = !written && written.error().kind == Obstacle::Kind::refused;
+  return refused && *present == nullptr ? Obstacle::failed(written.error().why) : written;
 }
 
 // Certificates that are there are used without their CA as well.

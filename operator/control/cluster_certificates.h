@@ -44,6 +44,8 @@ class ClusterCertificates {
   // Writes what is due. Without TLS there is nothing to do, nor before there is a CA: issuance()
   // tells of it.
   [[nodiscard]] StepResult<> issue();
+  // Keeps the members' revocation list in line with the CA's index. Members start only with it.
+  [[nodiscard]] StepResult<> write_crl();
   // What an issuer was asked for and has not given. Its `lasting` is left to the caller.
   [[nodiscard]] std::optional<plan::Issuance> issuance() const;
   // One stage further, if the CA's Secret is as it was decided on.

@@ -83,11 +83,8 @@ StepResult<> keep_data(ClusterApi& api, const api::Cluster& cluster) {
   for (const Object& claim : api.all_seen(resources::claims)) {
     if (is_members_claim(*claim, cluster)) keep(resources::claims, *claim);
   }
-  for (const std::string& name :
-       {secret_name(cluster, SecretKind::authority), plan::crl_secret_name(cluster.name)}) {
-    const Object secret = api.seen(resources::secrets, name);
-    if (secret != nullptr && is_kept_for(*secret, cluster)) keep(resources::secrets, *secret);
-  }
+  const Object ca = api.seen(resources::secrets, secret_name(cluster, SecretKind::authority));
+  if (ca != nullptr && is_kept_for(*ca, cluster)) keep(resources::secrets, *ca);
   return all;
 }
 

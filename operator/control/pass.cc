@@ -130,6 +130,7 @@ StepResult<> Pass::write_objects() {
       probe_replacement(api_, facts_, context_.record.probe);
     }
   }
+  done = settle(certificates_.write_crl(), end) && done;  // a paused cluster withdraws access, too
   facts_.cluster.spec.replicas = plan::replicas_needed(facts_);
   const bool held = facts_.cluster.spec.paused || misfit || !facts_.foreign.empty() ||
                     !plan::ca_conflict(facts_).empty() ||

@@ -9,6 +9,7 @@
 #include "node/base/written_text.h"
 #include "operator/control/fields.h"
 #include "operator/plan/access.h"
+#include "operator/plan/certificate_index.h"
 #include "operator/plan/children.h"
 #include "operator/plan/ownership.h"
 
@@ -110,6 +111,7 @@ std::optional<SecretContent> read_secret(const Json& secret) {
   content.authorities = data_of(secret, "ca.crt");
   content.pair.certificate = data_of(secret, "tls.crt");
   content.pair.key = data_of(secret, "tls.key");
+  content.index = data_of(secret, certificate_index_key);
   if (content.authorities.empty() || content.pair.certificate.empty()) return std::nullopt;
   if (content.pair.key.empty()) return std::nullopt;
   return content;
@@ -249,6 +251,30 @@ Result<std::optional<Json>> SecretMaker::make_leaf(const api::Cluster& cluster, 
   if (!pair) return tl::unexpected<Error>(pair.error());
   if (!*pair) return std::optional<Json>();
   return secret_of(cluster, kind, **pair, for_clients(ca.authorities));
+}
+
+Result<std::optional<Json>> SecretMaker::make_crl(const api::Cluster& cluster,
+                                                  const SecretContent& ca, const Json* present) {
+  // A signature differs each time, so a checksum shows whether the list has these entries.
+  constexpr const char* annotation = "aspen.io/checksum";
+  plan::CertificateIndex index;
+  index.merge(ca.index);
+  const RevokedSerials revoked = index.revoked();
+  const auto checksum_of = [entries = to_text(Json(revoked))](const std::string& list) {
+    return to_hex(checksum64(entries + list));
+  };
+  if (present != nullptr && text_field(*present, {"metadata", "annotations", annotation}) ==
+                                checksum_of(data_of(*present, plan::crl_key)))
+    return std::optional<Json>();
+  const Result<std::string> list = authority_.revoke(ca.pair, revoked, now_);
+  if (!list) return tl::unexpected<Error>(list.error());
+  Json metadata = plan::metadata_of(cluster, plan::crl_secret_name(cluster.name));
+  metadata["annotations"][annotation] = checksum_of(*list);
+  return Json{{"apiVersion", "v1"},
+              {"kind", "Secret"},
+              {"metadata", std::move(metadata)},
+              {"type", "Opaque"},
+              {"data", {{plan::crl_key, encode_base64(*list)}}}};
 }
 
 Result<std::optional<Json>> SecretMaker::make_client(const api::Client& client,

@@ -34,6 +34,9 @@ using Json = nlohmann::json;
 inline constexpr const char* client_label = "aspen.io/client";
 inline constexpr const char* client_selector = "aspen.io/client=true";
 
+// In the CA's Secret: the text of a plan::CertificateIndex.
+inline constexpr const char* certificate_index_key = "clients.json";
+
 enum class SecretKind : std::uint8_t { authority, nodes, clients };
 
 // "c-ca", "c-peer-tls", "c-client-tls".
@@ -43,6 +46,7 @@ enum class SecretKind : std::uint8_t { authority, nodes, clients };
 struct SecretContent {
   KeyPair pair;
   std::string authorities;  // whose certificates are trusted
+  std::string index{};      // of the CA's Secret; empty: no AspenClient has a certificate
 };
 [[nodiscard]] std::optional<SecretContent> read_secret(const Json& secret);
 
@@ -79,6 +83,9 @@ class SecretMaker {
   [[nodiscard]] Result<SecretContent> take_issued(const api::Cluster& cluster, const Json& secret);
   [[nodiscard]] Result<std::optional<Json>> make_leaf(const api::Cluster& cluster, SecretKind kind,
                                                       const SecretContent& ca, const Json* present);
+  // The revocation list of the CA's index, which the members mount.
+  [[nodiscard]] Result<std::optional<Json>> make_crl(const api::Cluster& cluster,
+                                                     const SecretContent& ca, const Json* present);
   // What an AspenClient gets. `present`: its own, or null.
   [[nodiscard]] Result<std::optional<Json>> make_client(const api::Client& client,
                                                         const api::Cluster& cluster,

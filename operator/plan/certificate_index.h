@@ -43,6 +43,7 @@ class CertificateIndex {
   [[nodiscard]] std::size_t update(const std::vector<api::Client>& allowed,
                                    const NamespaceFilter& known, std::int64_t now);
 
+  [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }
   // Serial numbers by issuer.
   [[nodiscard]] std::map<std::string, std::vector<std::string>> revoked() const;
 

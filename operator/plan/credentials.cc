@@ -31,12 +31,13 @@ std::string unapplied_message(const CredentialFacts& facts) {
   return facts.unapplied.empty() ? "" : "the permissions cannot be applied: " + facts.unapplied;
 }
 
-std::string full_access_refusal(const api::Client& client, const CredentialFacts& facts) {
-  return std::string(facts.has_secret ? "the certificate is not renewed"
-                                      : "no certificate is issued") +
-         ": the cluster does not enforce authentication, so it would have all permissions, even "
-         "after this AspenClient is deleted. Enable spec.auth on the cluster and list the keys in "
-         "spec.access here, or " +
+std::string full_access_refusal(const api::Client& client, const CredentialFacts& facts,
+                                bool revoked) {
+  const char* const fate =
+      revoked ? "the certificate is revoked" : "the certificate is not renewed";
+  return std::string(facts.has_secret ? fate : "no certificate is issued") +
+         ": the cluster does not enforce authentication, so it would have all permissions. Enable "
+         "spec.auth on the cluster and list the keys in spec.access here, or " +
          (client.full_access
               ? "have the cluster's spec.clientNamespaces name " + client.space + " explicitly"
               : "set spec.fullAccess to true");
@@ -78,9 +79,11 @@ CredentialPlan plan_unlimited(const api::Cluster& cluster, const api::Client& cl
   status.legacy_access_to = legacy_record(cluster, client, facts);
   const bool granted = client.full_access && owner_consents(cluster, client);
   plan.issue = granted || !status.legacy_access_to.empty();
-  if (plan.issue || facts.has_secret) status.access = ClientAccess::full;
+  // Until its members have answered, a cluster without spec.auth may yet limit the certificate.
+  plan.revoke = !plan.issue && (cluster.spec.auth || last_enforced(cluster.status).has_value());
+  if (plan.issue || (facts.has_secret && !plan.revoke)) status.access = ClientAccess::full;
   if (!plan.issue) {
-    status.message = full_access_refusal(client, facts);
+    status.message = full_access_refusal(client, facts, plan.revoke);
   } else if (!facts.unapplied.empty()) {
     status.message = unapplied_message(facts);
   } else if (!client.service_account.empty()) {
@@ -93,9 +96,8 @@ CredentialPlan plan_unlimited(const api::Cluster& cluster, const api::Client& cl
   ASPEN_ASSERT(plan.issue || !status.ready);
   if (status.ready && !granted) {
     status.message =
-        "the certificate keeps the full access that an earlier release gave it, even after this "
-        "AspenClient is deleted. To limit it, enable spec.auth on the cluster and list the keys in "
-        "spec.access here";
+        "the certificate keeps the full access that an earlier release gave it. To limit it, "
+        "enable spec.auth on the cluster and list the keys in spec.access here";
   }
   return plan;
 }

@@ -1,5 +1,5 @@
 // Whether an AspenClient gets a certificate, and what its status says. A cluster that does not
-// enforce authentication gives every certificate all permissions, and cannot withdraw them. So a
+// enforce authentication gives every certificate all permissions. So a
 // client of such a cluster gets one only with spec.fullAccess and the consent of the cluster's
 // owner, or if it had one before that field existed.
 #pragma once
@@ -20,6 +20,7 @@ struct CredentialFacts {
 struct CredentialPlan {
   bool issue = false;          // create the Secret, or renew it when it is due
   api::Client::Status status;  // without the expiry time
+  bool revoke = false;         // its certificates would give it more than it is entitled to
 };
 
 // Precondition: the cluster is open to the client's namespace.

@@ -12,8 +12,8 @@ namespace {
 
 constexpr const char* oldest_release = "0.5.0";
 constexpr const char* upgrade_step =
-    ", the oldest release that this operator manages. Members of 0.4 can roll to 0.5.0 now; "
-    "upgrade older ones with the operator of 0.5.0";
+    ", the oldest release that this operator manages. Use 0.5.0 or newer. Members older than "
+    "0.4 must first be upgraded by the operator of 0.5.0";
 
 struct Release {
   std::int64_t major = 0;

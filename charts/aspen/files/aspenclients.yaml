@@ -112,7 +112,7 @@ spec:
                     Requests all keys. With spec.auth, the cluster must allow the namespace to read and write the
                     empty prefix. A cluster that does not enforce authentication issues a certificate only with
                     this field, and only to its own namespace and those that spec.clientNamespaces names. That
-                    certificate has all permissions until it expires, even after this resource is deleted.
+                    certificate has all permissions, and is revoked when this field or this resource is removed.
                 serviceAccountName:
                   type: string
                   minLength: 1

@@ -54,8 +54,20 @@ class ClientReconcilerTest : public testing::Test {
     return world_.authority.inspect(pem).value().serial;
   }
   [[nodiscard]] bool is_revoked(const std::string& serial) const {
+    plan::CertificateIndex index;
+    index.merge(read_secret(secret("blue", "c-ca")).value().index);
+    return has(to_text(Json(index.revoked())), serial);
+  }
+  // After a reconcile of the cluster.
+  [[nodiscard]] bool members_refuse(const std::string& serial) {
+    static_cast<void>(world_.pass());
     const std::string list = text_field(secret("blue", "c-crl"), {"data", "crl.pem"});
     return has(decode_base64(list).value(), serial);
+  }
+  void edit_secret(const std::string& name, const char* patch) {
+    Json object = secret("blue", name);
+    object.merge_patch(Json::parse(patch));
+    world_.kube.put(resources::secrets, object);
   }
   // As the garbage collector does it.
   void delete_client(const std::string& space, const std::string& name) {
@@ -175,32 +187,62 @@ TEST_F(ClientReconcilerTest, OnlyAnEntitledClientGetsARevokedCertificateBack) {
   EXPECT_FALSE(is_revoked(serial));
 }
 
-TEST_F(ClientReconcilerTest, AnInheritedCertificateIsRecordedAndADamagedListIsRepaired) {
-  inherit("shop");
+TEST_F(ClientReconcilerTest, ACertificateIsRevokedWithItsFullAccess) {
+  world_.nodes.reports.begin()->second.auth_enforced = false;
+  world_.clock.advance(std::chrono::minutes(1));
+  static_cast<void>(world_.pass());
+  ask_full("blue", "shop");
+  reconcile();
   const std::string serial = serial_of("blue", "shop");
-  world_.kube.erase(resources::secrets, {"blue", "c-crl"});
-  reconcile_after_restart();
-  delete_client("blue", "shop");
-  reconcile_after_restart();
-  for (const char* damage :
-       {R"({"data": {"crl.pem": ""}})", R"({"metadata": {"labels": null}})", R"({"data": null})"}) {
-    ASSERT_TRUE(is_revoked(serial));
-    Json crl = secret("blue", "c-crl");
-    crl.merge_patch(Json::parse(damage));
-    world_.kube.put(resources::secrets, crl);
-    reconcile();
-  }
-  EXPECT_TRUE(is_revoked(serial));
+  edit_client("blue", "shop", R"({"spec": {"fullAccess": null}})");
+  EXPECT_TRUE(has(look_at("blue", "shop").message, "is revoked"));
+  EXPECT_TRUE(members_refuse(serial));
+  edit_client("blue", "shop", R"({"spec": {"fullAccess": true}})");
+  EXPECT_TRUE(look_at("blue", "shop").ready);
+  EXPECT_FALSE(members_refuse(serial));
 }
 
-TEST_F(ClientReconcilerTest, NoCertificateIsIssuedThatCouldNotBeRevoked) {
-  const Json foreign = world_.kube.put(resources::secrets,
-                                       {{"metadata", {{"namespace", "blue"}, {"name", "c-crl"}}}});
-  ask_full("blue", "shop");
-  EXPECT_TRUE(has(look_at("blue", "shop").message, "c-crl is not the cluster's revocation list"));
-  EXPECT_TRUE(secret("blue", "shop").is_null());
-  EXPECT_EQ(secret("blue", "c-crl"), foreign);
+TEST_F(ClientReconcilerTest, AnInheritedCertificateIsRecordedAndALostListIsRebuilt) {
+  constexpr const char* without_index = R"({"data": {"clients.json": null}})";
+  inherit("shop");
+  const std::string serial = serial_of("blue", "shop");
+  edit_secret("c-ca", without_index);
+  reconcile_after_restart();
+  delete_client("blue", "shop");
+  reconcile();
+  edit_secret("c-ca", without_index);
+  reconcile();
+  world_.ask_for(1, {{"paused", true}});
+  EXPECT_TRUE(members_refuse(serial));
+  edit_secret("c-crl", R"({"data": {"crl.pem": ""}})");
+  EXPECT_TRUE(members_refuse(serial));
   world_.kube.erase(resources::secrets, {"blue", "c-crl"});
+  world_.begin_anew();
+  EXPECT_TRUE(members_refuse(serial));
+}
+
+TEST_F(ClientReconcilerTest, AForeignSecretInThePlaceOfTheListChangesNoPod) {
+  world_.kube.erase(resources::secrets, {"blue", "c-crl"});
+  world_.kube.put(resources::secrets, {{"metadata", {{"namespace", "blue"}, {"name", "c-crl"}}}});
+  const Json workload = world_.kube.get(resources::stateful_sets, world_.key);
+  world_.ask_for(1, {{"version", "0.6.0"}});
+  static_cast<void>(world_.pass());
+  EXPECT_TRUE(has(world_.condition("Degraded").message, "Secret c-crl already exists"));
+  EXPECT_EQ(world_.kube.get(resources::stateful_sets, world_.key), workload);
+}
+
+TEST_F(ClientReconcilerTest, NoCertificateIsIssuedWhileNoneCanBeRevoked) {
+  refuse(world_, "/secrets/c-ca", 403);
+  ask_full("blue", "first");
+  for (int i = 0; i < 2; ++i) reconcile();
+  const std::string serial = serial_of("blue", "first");
+  delete_client("blue", "first");
+  ask_full("blue", "shop");
+  EXPECT_TRUE(has(look_at("blue", "shop").message, "Secret c-ca cannot be updated"));
+  EXPECT_TRUE(secret("blue", "shop").is_null());
+  world_.kube.fault = nullptr;
+  reconcile();
+  EXPECT_TRUE(is_revoked(serial));
   EXPECT_TRUE(look_at("blue", "shop").ready);
 }
 

@@ -70,6 +70,8 @@ def upgrade(world, released):
          lambda: put("old", copy_certificate(world, "running"), "/any").returncode == 0)
     check(status(world, "running")["ready"], status(world, "running"))
     check(world.uids() == pods and not compacts(world, "old"), "the cluster has changed")
+    world.objects.delete("aspenclients", SPACE, "running")
+    wait("pods without the list are reported", lambda: "RevocationNotEnforced" in world.events())
 
 
 def create(world):
@@ -104,10 +106,10 @@ def revoke(world):
     check(works(stays) and works(successor), "another client is refused")
     world.objects.delete("aspenclusters", SPACE, "open")
     wait("the pod is gone", lambda: "open-0" not in world.uids())
-    listed = world.objects.get("secrets", SPACE, "open-crl")["data"]
+    listed = world.objects.get("secrets", SPACE, "open-ca")["data"]
     world.objects.delete("aspenclients", SPACE, "absent")
-    wait("the list follows without a cluster",
-         lambda: world.objects.get("secrets", SPACE, "open-crl")["data"] != listed)
+    wait("the revocation is recorded without a cluster",
+         lambda: world.objects.get("secrets", SPACE, "open-ca")["data"] != listed)
     world.operator.kill()
     world.make("open", 1)
     world.operator.start()

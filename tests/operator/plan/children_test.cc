@@ -493,7 +493,7 @@ TEST(Config, KeepsRoomAsTheClusterAsks) {
 TEST(Config, IsOfTlsUnlessThatIsDisabled) {
   api::Cluster cluster = cluster_of(3);
   EXPECT_NE(config_text(cluster).find("peer-tls-ca = "), std::string::npos);
-  EXPECT_EQ(pod_spec(cluster)["volumes"].size(), 2U);
+  EXPECT_EQ(pod_spec(cluster)["volumes"].size(), 3U);
   cluster.spec.tls = api::TlsMode::disabled;
   EXPECT_EQ(config_text(cluster).find("tls"), std::string::npos);
   EXPECT_EQ(pod_spec(cluster)["volumes"].size(), 1U);

@@ -167,6 +167,7 @@ class AccessWorld {
       client.status = plan.status;
       const bool by_bug = bug_ == AccessBug::issues_without_auth && !cluster_->spec.auth &&
                           (client.access.empty() || held);
+      EXPECT_FALSE(plan.issue && plan.revoke);
       if (!plan.issue && !by_bug) continue;
       secrets_.insert(user);
       certificates_[client.uid] = user;
