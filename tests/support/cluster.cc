@@ -145,11 +145,6 @@ void Cluster::start(std::size_t index) {
   for (const auto& part : {wrapper_, command(index), options_.flags, process.flags}) {
     words.insert(words.end(), part.begin(), part.end());
   }
-  // The node refuses this flag without a value. Here it means a node without the cluster's secret.
-  constexpr std::string_view no_secret = "--peer-secret-file=";
-  if (std::ranges::count(process.flags, no_secret) > 0) {
-    std::erase_if(words, [no_secret](const auto& word) { return word.starts_with(no_secret); });
-  }
   process.pid = support::start({std::move(words), log_file(index), open_files_max_});
 }
 

@@ -356,13 +356,13 @@ CommandLine parse_command_line(const std::vector<std::string>& arguments,
   if (!told->empty()) return CommandLine{std::nullopt, *told, {}, 0};
   if (auto wrong = empty_safeguard(settings)) return usage_error(*wrong);
   if (auto wrong = mistyped_safeguard(environment)) return usage_error(*wrong);
-  if (auto wrong = misnamed_safeguard(environment, settings)) return usage_error(*wrong);
   std::vector<std::string> warnings = settings.read_environment(environment);
   if (!settings["config"].empty()) {
     auto warned = read_config_file(settings["config"], settings);
     if (!warned) return usage_error(warned.error());
     warnings.insert(warnings.end(), warned->begin(), warned->end());
   }
+  if (auto wrong = misnamed_safeguard(environment, settings)) return usage_error(*wrong);
   offer_listen_host(settings);
   NodeConfig config;
   const std::vector<std::string> ignored = etcd_variable_warnings(environment);

@@ -231,7 +231,9 @@ std::optional<std::string> misnamed_safeguard(const std::vector<std::string>& en
     const std::string key = flag_of_variable(name);
     if (settings.is_flag(key) || is_for_another_program(key)) continue;
     const std::string asked = flag_asked_for(key);
-    if (asked.empty() && !is_etcd_safeguard(key)) continue;
+    // A start script may pass a variable of its own on to the flag.
+    const bool is_met = asked.empty() || !settings[asked].empty();
+    if (is_met && !is_etcd_safeguard(key)) continue;
     const std::string advice = about_foreign_flag(key, {});
     return ("unknown environment variable " + name)
         .append(": ")
@@ -244,6 +246,8 @@ std::optional<std::string> empty_safeguard(const platform::Settings& settings) {
   for (const platform::Flag& flag : node_program.flags) {
     const std::string_view key = flag.name;
     if (!is_security_key(key) && key != "config" && key != "root-common-name") continue;
+    // check_exposure() refuses a peer port that needs the secret.
+    if (key == "peer-secret-file") continue;
     if (!settings.is_given(key) || !settings[key].empty()) continue;
     return settings.refuse(key, "the value is empty: give one, or leave the flag out");
   }

@@ -33,7 +33,7 @@ using platform::GivenValues;
     const std::vector<std::string>& environment);
 
 // The same for one that has the name of such a flag of etcd, or whose words ask for TLS, a CA, a
-// revocation list or a configuration file. The advice is for aspen-node.
+// revocation list or a configuration file that `settings` lack. The advice is for aspen-node.
 [[nodiscard]] std::optional<std::string> misnamed_safeguard(
     const std::vector<std::string>& environment, const platform::Settings& settings);
 

@@ -116,6 +116,12 @@ TEST(ForeignFlags, AMisnamedVariableThatShouldProtectTheNodeIsRefused) {
   }
 }
 
+TEST(ForeignFlags, AVariableOfAStartScriptIsAcceptedIfTheNodeHasThatSetting) {
+  EXPECT_TRUE(parse_command_line({"--client-tls-cert=a", "--client-tls-key=b"},
+                                 {"ASPEN_CERT_DIR=/certificates"})
+                  .config);
+}
+
 TEST(ForeignFlags, VariablesOfOtherProgramsAreNotRefused) {
   for (const std::string name :
        {"ASPEN_BACKUP_KEY_FILE", "ASPEN_LOCK_KEY", "ASPEN_ENDPOINTS", "ASPEN_FROM_PASSWORD",
@@ -128,7 +134,7 @@ TEST(ForeignFlags, VariablesOfOtherProgramsAreNotRefused) {
 
 TEST(ForeignFlags, AnEmptyValueOfASecurityFlagIsRefused) {
   for (const std::string flag : {"--client-tls-ca", "--client-tls-cert", "--peer-tls-crl",
-                                 "--peer-secret-file", "--oidc-ca", "--audit-log", "--config"}) {
+                                 "--oidc-ca", "--audit-log", "--config"}) {
     for (const CommandLine& line :
          {parse_command_line({flag, ""}, {}), parse_command_line({flag + "="}, {})}) {
       EXPECT_EQ(line.exit_status, 2) << flag;
