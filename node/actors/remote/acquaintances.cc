@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "node/actors/links/loopback.h"
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
 
@@ -63,7 +64,10 @@ Meeting meeting_of(const Incarnation& incarnation) noexcept {
 
 Acquaintances::Acquaintances(Acquaintance self, const std::vector<std::string>& contacts,
                              Meeting meeting, std::size_t mesh_max)
-    : self_(std::move(self)), meeting_(meeting), mesh_max_(mesh_max) {
+    : self_(std::move(self)),
+      meeting_(meeting),
+      mesh_max_(mesh_max),
+      on_loopback_(cluster::stays_on_loopback(self_.address, contacts)) {
   ASPEN_ASSERT(self_.address.empty() || self_.id == node_id_of(self_.address).value);
   self_.pulse = 1;
   for (const std::string& address : contacts) {
@@ -404,7 +408,9 @@ Config Acquaintances::config(Instant now) const {
 }
 
 bool Acquaintances::may_dial(NodeId id) const noexcept {
-  return contact(id) || !confined(id);
+  if (contact(id)) return true;
+  if (confined(id)) return false;
+  return !on_loopback_ || cluster::is_loopback_address(account_of(id).address);
 }
 
 bool Acquaintances::confined(NodeId id) const noexcept {

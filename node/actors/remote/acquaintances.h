@@ -24,6 +24,9 @@
 // brought. It is dialled only if it is a contact, nothing about it is passed on, and what it says
 // of others is ignored.
 //
+// A node whose own address and contacts are all on loopback dials nothing beyond it: if it hears of
+// other addresses, it is behind a tunnel.
+//
 // Bound: nodes_max.
 #pragma once
 
@@ -217,6 +220,7 @@ class Acquaintances {
   Acquaintance self_;
   const Meeting meeting_;
   const std::size_t mesh_max_;
+  const bool on_loopback_;
   std::map<NodeId, Known> known_;
   std::vector<Contact> contacts_;  // never reallocated
   std::vector<Gone> gone_;

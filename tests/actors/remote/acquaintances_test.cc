@@ -66,6 +66,21 @@ TEST_P(AdvertisedAddress, ReplacesAnEarlierAliasAndOutlastsALaterOne) {
   EXPECT_EQ(recorded_address(), "b:7000");
 }
 
+TEST(GossipedAddress, IsNotDialledFromBehindATunnel) {
+  const auto dials = [](const Acquaintance& self, const char* contact, const char* host) {
+    Acquaintances known(self, {contact}, Meeting::transitive, 8);
+    const Acquaintance other = announcement(host);
+    EXPECT_EQ(known.hear(other, {}), Acquaintances::Heard::news);
+    return known.may_dial(NodeId(other.id));
+  };
+  const Acquaintance client{1, "client", "", {1, 1}};
+  EXPECT_FALSE(dials(client, "localhost:7001", "b"));
+  EXPECT_FALSE(dials(announcement("localhost"), "127.0.0.1:7001", "b"));
+  EXPECT_TRUE(dials(client, "127.0.0.1:7001", "localhost"));
+  EXPECT_TRUE(dials(client, "seed:7000", "b"));
+  EXPECT_TRUE(dials(announcement("a"), "127.0.0.1:7001", "b"));
+}
+
 class ContactAlias : public testing::TestWithParam<Meeting> {
  protected:
   // As the hub does when a contact answers, and when the node there then announces itself.
