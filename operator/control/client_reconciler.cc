@@ -12,6 +12,7 @@
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/credentials.h"
+#include "operator/plan/pods.h"
 
 namespace aspen::control {
 
@@ -61,6 +62,7 @@ class ClientReconciler::ClientPass {
       reconcile_client(client);
     }
     if (ca_) revoke_certificates(clients);
+    if (ca_ && !cluster_) update_orphaned_crl();
     if (failed_) return {true, client_retry};
     if (!listed && ca_) return {false, unlisted_check};
     return {false, clients.all.empty() ? Duration() : renewal_check};
@@ -150,6 +152,19 @@ class ClientReconciler::ClientPass {
     failed_ = failed_ || !record_.certificates.saved();
   }
 
+  // Pods and their list can outlive the resource, whose reconcile would otherwise write it.
+  void update_orphaned_crl() {
+    const std::string name = plan::crl_secret_name(key_.name);
+    const Object present = api_.seen(resources::secrets, name);
+    if (present == nullptr) return;
+    const auto made =
+        SecretMaker(ports_.authority, unix_seconds(ports_.clock)).make_crl(*ca_, present.get());
+    if (!made || !*made) return;
+    Patch patch;
+    patch.body = **made;
+    if (!api_.patch(resources::secrets, name, patch)) failed_ = true;
+  }
+
   // The CA that the client may use. The error is the message for its status.
   [[nodiscard]] tl::expected<SecretContent, std::string> authority_for(
       const api::Client& client) const {
@@ -228,7 +243,8 @@ class ClientReconciler::ClientPass {
     if (error == access_errors_.end()) error = access_errors_.find(plan::client_role(client));
     if (error != access_errors_.end()) facts.unapplied = error->second;
     facts.has_secret = is_usable_by(secret, client);
-    facts.signed_by_cluster = certificate_in(secret, client).has_value();
+    const auto leaf = certificate_in(secret, client);
+    facts.signed_by_cluster = leaf && !record_.certificates.index.is_revoked(leaf->serial);
     return facts;
   }
 

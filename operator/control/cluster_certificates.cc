@@ -7,6 +7,7 @@
 #include "operator/control/data_keeper.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
+#include "operator/plan/children.h"
 #include "operator/plan/pods.h"
 
 namespace aspen::control {
@@ -77,15 +78,34 @@ StepResult<> ClusterCertificates::issue() {
   return all;
 }
 
+// The clients' reconcile, which writes the index, has no condition to report in.
+StepResult<> ClusterCertificates::check_index_writable(const SecretContent& ca) const {
+  const std::string name = secret_name(cluster_, SecretKind::authority);
+  const Object secret = ports_.api.seen(resources::secrets, name);
+  if (secret == nullptr || !is_true(*secret, {"immutable"})) return {};
+  if (ca.index.empty() && ports_.api.all_seen(resources::aspen_clients).empty()) return {};
+  return tl::unexpected(Obstacle{
+      Obstacle::Kind::refused,
+      "Secret " + name +
+          " is immutable, so the certificates of AspenClients can be neither issued nor revoked: "
+          "pause the cluster, and recreate the Secret with the same data and labels"});
+}
+
 StepResult<> ClusterCertificates::write_crl() {
   const auto ca = in_use() ? known(SecretKind::authority) : std::nullopt;
   if (!ca) return {};
   const std::string name = plan::crl_secret_name(cluster_.name);
   const auto present = ports_.children.find(resources::secrets, name);
   if (!present) return tl::unexpected<Obstacle>(present.error());
-  auto made = SecretMaker(ports_.authority, now_).make_crl(cluster_, *ca, present->get());
+  const auto made = SecretMaker(ports_.authority, now_).make_crl(*ca, present->get());
   if (!made) return Obstacle::failed("Secret " + name + ": " + made.error().what);
-  const StepResult<> written = *made ? write(**std::move(made), *present) : StepResult<>();
+  if (!*made) return check_index_writable(*ca);
+  Json secret = {{"apiVersion", "v1"},
+                 {"kind", "Secret"},
+                 {"metadata", plan::metadata_of(cluster_, name)},
+                 {"type", "Opaque"}};
+  secret.merge_patch(**made);
+  const StepResult<> written = write(std::move(secret), *present);
   // No pod may be restarted while there is no list to mount.
   const bool refused = !written && written.error().kind == Obstacle::Kind::refused;
   return refused && *present == nullptr ? Obstacle::failed(written.error().why) : written;

@@ -66,6 +66,7 @@ class ClusterCertificates {
   [[nodiscard]] StepResult<SecretContent> issue_one(SecretKind kind, const SecretContent* ca);
   [[nodiscard]] StepResult<> write(Json secret, const Object& present);
   [[nodiscard]] std::optional<SecretContent> known(SecretKind kind) const;
+  [[nodiscard]] StepResult<> check_index_writable(const SecretContent& ca) const;
   [[nodiscard]] bool in_use() const { return cluster_.spec.tls != api::TlsMode::disabled; }
 
   Ports ports_;

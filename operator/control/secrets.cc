@@ -253,8 +253,7 @@ Result<std::optional<Json>> SecretMaker::make_leaf(const api::Cluster& cluster, 
   return secret_of(cluster, kind, **pair, for_clients(ca.authorities));
 }
 
-Result<std::optional<Json>> SecretMaker::make_crl(const api::Cluster& cluster,
-                                                  const SecretContent& ca, const Json* present) {
+Result<std::optional<Json>> SecretMaker::make_crl(const SecretContent& ca, const Json* present) {
   // A signature differs each time, so a checksum shows whether the list has these entries.
   constexpr const char* annotation = "aspen.io/checksum";
   plan::CertificateIndex index;
@@ -268,12 +267,7 @@ Result<std::optional<Json>> SecretMaker::make_crl(const api::Cluster& cluster,
     return std::optional<Json>();
   const Result<std::string> list = authority_.revoke(ca.pair, revoked, now_);
   if (!list) return tl::unexpected<Error>(list.error());
-  Json metadata = plan::metadata_of(cluster, plan::crl_secret_name(cluster.name));
-  metadata["annotations"][annotation] = checksum_of(*list);
-  return Json{{"apiVersion", "v1"},
-              {"kind", "Secret"},
-              {"metadata", std::move(metadata)},
-              {"type", "Opaque"},
+  return Json{{"metadata", {{"annotations", {{annotation, checksum_of(*list)}}}}},
               {"data", {{plan::crl_key, encode_base64(*list)}}}};
 }
 

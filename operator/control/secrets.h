@@ -83,9 +83,8 @@ class SecretMaker {
   [[nodiscard]] Result<SecretContent> take_issued(const api::Cluster& cluster, const Json& secret);
   [[nodiscard]] Result<std::optional<Json>> make_leaf(const api::Cluster& cluster, SecretKind kind,
                                                       const SecretContent& ca, const Json* present);
-  // The revocation list of the CA's index, which the members mount.
-  [[nodiscard]] Result<std::optional<Json>> make_crl(const api::Cluster& cluster,
-                                                     const SecretContent& ca, const Json* present);
+  // The revocation list of the CA's index, as a patch for its Secret; nothing while that has it.
+  [[nodiscard]] Result<std::optional<Json>> make_crl(const SecretContent& ca, const Json* present);
   // What an AspenClient gets. `present`: its own, or null.
   [[nodiscard]] Result<std::optional<Json>> make_client(const api::Client& client,
                                                         const api::Cluster& cluster,

@@ -83,6 +83,11 @@ std::size_t CertificateIndex::update(const std::vector<api::Client>& allowed,
   return by_expiry.size();
 }
 
+bool CertificateIndex::is_revoked(const std::string& serial) const {
+  const auto found = entries_.find(serial);
+  return found != entries_.end() && found->second.revoked;
+}
+
 std::map<std::string, std::vector<std::string>> CertificateIndex::revoked() const {
   std::map<std::string, std::vector<std::string>> serials;
   for (const auto& [serial, entry] : entries_) {

@@ -44,6 +44,7 @@ class CertificateIndex {
                                    const NamespaceFilter& known, std::int64_t now);
 
   [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }
+  [[nodiscard]] bool is_revoked(const std::string& serial) const;
   // Serial numbers by issuer.
   [[nodiscard]] std::map<std::string, std::vector<std::string>> revoked() const;
 

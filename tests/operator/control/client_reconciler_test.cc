@@ -159,6 +159,8 @@ TEST_F(ClientReconcilerTest, AClientIsRevokedWhileItsClusterIsAbsentOrRefusesIts
   reconcile_after_restart();
   EXPECT_TRUE(is_revoked(shop));
   EXPECT_FALSE(is_revoked(web));
+  reconcile();
+  EXPECT_TRUE(members_refuse(shop)) << "orphaned pods mount the list";
   world_.ask_for(1);
   reconcile();
   EXPECT_TRUE(is_revoked(web));
@@ -197,6 +199,8 @@ TEST_F(ClientReconcilerTest, ACertificateIsRevokedWithItsFullAccess) {
   edit_client("blue", "shop", R"({"spec": {"fullAccess": null}})");
   EXPECT_TRUE(has(look_at("blue", "shop").message, "is revoked"));
   EXPECT_TRUE(members_refuse(serial));
+  edit_client("blue", "shop", R"({"status": {"access": null}})");
+  EXPECT_FALSE(look_at("blue", "shop").ready) << "a rolled-back operator wrote that status";
   edit_client("blue", "shop", R"({"spec": {"fullAccess": true}})");
   EXPECT_TRUE(look_at("blue", "shop").ready);
   EXPECT_FALSE(members_refuse(serial));
@@ -229,6 +233,20 @@ TEST_F(ClientReconcilerTest, AForeignSecretInThePlaceOfTheListChangesNoPod) {
   static_cast<void>(world_.pass());
   EXPECT_TRUE(has(world_.condition("Degraded").message, "Secret c-crl already exists"));
   EXPECT_EQ(world_.kube.get(resources::stateful_sets, world_.key), workload);
+}
+
+TEST_F(ClientReconcilerTest, AnImmutableCaDegradesAClusterThatHasClients) {
+  const auto is_reported = [this] {
+    for (int i = 0; i < 3; ++i) {
+      static_cast<void>(world_.pass());
+      world_.clock.advance(std::chrono::seconds(10));
+    }
+    return has(world_.condition("Degraded").message, "c-ca is immutable");
+  };
+  edit_secret("c-ca", R"({"immutable": true})");
+  EXPECT_FALSE(is_reported());
+  ask_full("blue", "shop");
+  EXPECT_TRUE(is_reported());
 }
 
 TEST_F(ClientReconcilerTest, NoCertificateIsIssuedWhileNoneCanBeRevoked) {

@@ -188,8 +188,7 @@ class AccessWorld {
   }
 
   [[nodiscard]] bool is_refused(const std::string& serial) const {
-    return reads_list_ && bug_ != AccessBug::revokes_nothing &&
-           std::ranges::count(index_.revoked()["ca"], serial) > 0;
+    return reads_list_ && bug_ != AccessBug::revokes_nothing && index_.is_revoked(serial);
   }
 
   [[nodiscard]] bool certificate_works(const std::string& user) const {
