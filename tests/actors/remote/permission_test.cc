@@ -112,6 +112,19 @@ TEST(DialPermission, ANodeThatRestartsInDirectModeIsLeftAlone) {
   EXPECT_EQ(programs["c"].count(Kind::ready, "b"), 0U);
 }
 
+TEST(DialPermission, ANodeBehindATunnelSaysWhyItDialsNoOther) {
+  SimPrograms programs(6, 3);
+  programs["a"].options.name = "localhost";
+  programs["a"].options.address = "localhost:7000";
+  programs["b"].options.peers = programs["c"].options.peers = {"localhost:7000"};
+  programs["c"].options.address = {};
+  programs.start();
+  programs.world.run_for(60s);
+  EXPECT_EQ(programs["c"].count(Kind::ready, "localhost"), 1U);
+  EXPECT_EQ(programs["c"].count(Kind::proven, "b"), 0U);
+  EXPECT_EQ(programs["c"].count(Kind::refused, "b"), 1U);
+}
+
 TEST(Credentials, ANodeWithoutAnyStaysOnLoopback) {
   SimPrograms programs(5, 1);
   SimProgram& node = programs["a"];
