@@ -78,17 +78,16 @@ StepResult<> ClusterCertificates::issue() {
   return all;
 }
 
-// The clients' reconcile, which writes the index, has no condition to report in.
-StepResult<> ClusterCertificates::check_index_writable(const SecretContent& ca) const {
+std::string ClusterCertificates::index_trouble() const {
   const std::string name = secret_name(cluster_, SecretKind::authority);
   const Object secret = ports_.api.seen(resources::secrets, name);
-  if (secret == nullptr || !is_true(*secret, {"immutable"})) return {};
-  if (ca.index.empty() && ports_.api.all_seen(resources::aspen_clients).empty()) return {};
-  return tl::unexpected(Obstacle{
-      Obstacle::Kind::refused,
-      "Secret " + name +
-          " is immutable, so the certificates of AspenClients can be neither issued nor revoked: "
-          "pause the cluster, and recreate the Secret with the same data and labels"});
+  if (!in_use() || secret == nullptr || !is_true(*secret, {"immutable"})) return {};
+  const bool has_index = field(*secret, {"data", certificate_index_key}) != nullptr;
+  if (!has_index && ports_.api.all_seen(resources::aspen_clients).empty()) return {};
+  return "Secret " + name +
+         " is immutable, so the certificates of AspenClients can be neither issued nor revoked: "
+         "pause the cluster, recreate the Secret with the same data and labels, and resume. If an "
+         "AspenClient was deleted meanwhile, also rotate the CA";
 }
 
 StepResult<> ClusterCertificates::write_crl() {
@@ -99,7 +98,7 @@ StepResult<> ClusterCertificates::write_crl() {
   if (!present) return tl::unexpected<Obstacle>(present.error());
   const auto made = SecretMaker(ports_.authority, now_).make_crl(*ca, present->get());
   if (!made) return Obstacle::failed("Secret " + name + ": " + made.error().what);
-  if (!*made) return check_index_writable(*ca);
+  if (!*made) return {};
   Json secret = {{"apiVersion", "v1"},
                  {"kind", "Secret"},
                  {"metadata", plan::metadata_of(cluster_, name)},

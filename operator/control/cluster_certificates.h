@@ -46,6 +46,8 @@ class ClusterCertificates {
   [[nodiscard]] StepResult<> issue();
   // Keeps the members' revocation list in line with the CA's index. Members start only with it.
   [[nodiscard]] StepResult<> write_crl();
+  // Why the clients' reconcile cannot write that index, for Degraded; empty: nothing is known.
+  [[nodiscard]] std::string index_trouble() const;
   // What an issuer was asked for and has not given. Its `lasting` is left to the caller.
   [[nodiscard]] std::optional<plan::Issuance> issuance() const;
   // One stage further, if the CA's Secret is as it was decided on.
@@ -66,7 +68,6 @@ class ClusterCertificates {
   [[nodiscard]] StepResult<SecretContent> issue_one(SecretKind kind, const SecretContent* ca);
   [[nodiscard]] StepResult<> write(Json secret, const Object& present);
   [[nodiscard]] std::optional<SecretContent> known(SecretKind kind) const;
-  [[nodiscard]] StepResult<> check_index_writable(const SecretContent& ca) const;
   [[nodiscard]] bool in_use() const { return cluster_.spec.tls != api::TlsMode::disabled; }
 
   Ports ports_;

@@ -237,10 +237,7 @@ TEST_F(ClientReconcilerTest, AForeignSecretInThePlaceOfTheListChangesNoPod) {
 
 TEST_F(ClientReconcilerTest, AnImmutableCaDegradesAClusterThatHasClients) {
   const auto is_reported = [this] {
-    for (int i = 0; i < 3; ++i) {
-      static_cast<void>(world_.pass());
-      world_.clock.advance(std::chrono::seconds(10));
-    }
+    static_cast<void>(world_.pass());
     return has(world_.condition("Degraded").message, "c-ca is immutable");
   };
   edit_secret("c-ca", R"({"immutable": true})");
