@@ -11,6 +11,7 @@
 #include "node/base/assert.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/members/node_actor.h"
+#include "node/replica/members/peer_formats.h"
 #include "node/server/cluster_peers.h"
 #include "node/server/health_board.h"
 #include "node/storage/data_directory/data_directory.h"
@@ -107,9 +108,9 @@ void SimNode::spawn_actors() {
   child.worker = 0;
   const cluster::NodeServerDeps deps{
       site_.network.host(name_), p.authenticator, site_.entropy, p.log, p.telemetry, p.memory};
-  p.peers.emplace(
-      p.system->spawn<cluster::NodeServer>(child, deps, cluster::NodeServerOptions()).value(),
-      name_);
+  cluster::NodeServerOptions links;
+  links.format = replica::announced_format;
+  p.peers.emplace(p.system->spawn<cluster::NodeServer>(child, deps, links).value(), name_);
   IdentityStore& identity = p.directory->identity_store();
   const replica::ReplicaPorts ports{
       site_.world,
