@@ -3,7 +3,6 @@
 #include <map>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "node/base/limits.h"
 #include "node/net/quic/dual_transport.h"
@@ -45,7 +44,7 @@ class OwningQuicTransport final : public Transport {
     if (!quic) return tl::unexpected<Error>(quic.error());
     quic_ = std::move(*quic);
     links_ = quic_.get();
-    return take_pins(node.peers);
+    return take_pins(node);
   }
   // Precondition: open.
   Result<void> add_fallback(tcp::TcpTransport& tcp) {
@@ -70,8 +69,8 @@ class OwningQuicTransport final : public Transport {
 
  private:
   // The node identifies and gossips its peers by their plain addresses.
-  Result<void> take_pins(std::vector<std::string>& peers) {
-    for (std::string& peer : peers) {
+  Result<void> take_pins(TcpNodeOptions& node) {
+    for (std::string& peer : node.peers) {
       const std::size_t mark = peer.find('@');
       if (mark == std::string::npos) continue;
       if (certificates_ != nullptr) {
@@ -81,6 +80,7 @@ class OwningQuicTransport final : public Transport {
       if (!key) return tl::unexpected<Error>(key.error());
       pinned_.emplace(peer.substr(mark + 1), peer);
       peer.erase(0, mark + 1);
+      node.others.pinned_peers.push_back(peer);
     }
     return {};
   }
@@ -99,6 +99,7 @@ class OwningQuicTransport final : public Transport {
 TransportOption quic_transport(QuicIdentity identity) {
   const TlsFiles& files = identity.tls;
   const bool certified = !files.cert.empty() || !files.key.empty() || !files.ca.empty();
+  const bool encrypts = certified || !identity.tcp_fallback;
   auto open = [identity = std::move(identity), certified](
                   tcp::TcpTransport& tcp,
                   TcpNodeOptions& node) -> Result<std::unique_ptr<Transport>> {
@@ -111,7 +112,7 @@ TransportOption quic_transport(QuicIdentity identity) {
     if (!opened) return tl::unexpected<Error>(opened.error());
     return transport;
   };
-  return {.open = std::move(open), .authenticates = certified};
+  return {.open = std::move(open), .authenticates = certified, .encrypts = encrypts};
 }
 
 Result<std::string> quic_public_key(const std::string& key_file) {

@@ -4,7 +4,6 @@
 #include <tuple>
 #include <utility>
 
-#include "node/actors/links/loopback.h"
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
 
@@ -16,6 +15,8 @@ constexpr std::size_t circle_step = 6;
 // Of many that were given up one is dialled now and then: that is how two halves meet again.
 constexpr Duration try_interval = std::chrono::seconds(5);
 constexpr Duration try_time = std::chrono::seconds(3);
+// Gossip may arrive before a contact's answer, so a shorter refusal to dial is not reported.
+constexpr Duration refusal_grace = std::chrono::seconds(2);
 // A pulse only grows by one; a larger one would leave nothing to answer it with.
 constexpr std::uint64_t pulse_max = UINT64_MAX / 2;
 // The last two bytes of a direct node's incarnation. All other incarnations are odd.
@@ -63,15 +64,16 @@ Meeting meeting_of(const Incarnation& incarnation) noexcept {
 }
 
 Acquaintances::Acquaintances(Acquaintance self, const std::vector<std::string>& contacts,
-                             Meeting meeting, std::size_t mesh_max)
+                             const DialOptions& dial, std::size_t mesh_max)
     : self_(std::move(self)),
-      meeting_(meeting),
+      meeting_(dial.meeting),
       mesh_max_(mesh_max),
-      on_loopback_(cluster::stays_on_loopback(self_.address, contacts)) {
+      encrypts_(dial.encrypts) {
   ASPEN_ASSERT(self_.address.empty() || self_.id == node_id_of(self_.address).value);
   self_.pulse = 1;
   for (const std::string& address : contacts) {
-    contacts_.push_back({.address = address, .self = address == self_.address});
+    const bool pinned = std::ranges::find(dial.pinned, address) != dial.pinned.end();
+    contacts_.push_back({.address = address, .self = address == self_.address, .pinned = pinned});
   }
 }
 
@@ -104,6 +106,16 @@ bool Acquaintances::make_room() {
   return true;
 }
 
+void Acquaintances::add_known(Known known) {
+  const NodeId id(known.node.id);
+  ASPEN_ASSERT(!known_.contains(id));
+  for (Contact& each : contacts_) {
+    if (node_id_of(each.address) == id) each.advertised = true;
+  }
+  known_.emplace(id, std::move(known));
+  change();
+}
+
 // In a mesh all are dialled at once; otherwise the next review says who is near now.
 void Acquaintances::change() noexcept {
   changed_ = true;
@@ -130,8 +142,7 @@ Acquaintances::Heard Acquaintances::hear(const Acquaintance& node, Instant now) 
   const auto found = known_.find(NodeId(node.id));
   if (found == known_.end()) {
     if (node.doubted || !make_room()) return Heard::known;
-    known_.emplace(NodeId(node.id), Known{.node = node, .near = mesh(), .seen = now});
-    change();
+    add_known({.node = node, .near = mesh(), .seen = now});
     return Heard::news;
   }
   Known& known = found->second;
@@ -194,14 +205,11 @@ void Acquaintances::start_anew(Known& known, const Incarnation& incarnation) {
 
 void Acquaintances::welcome(const PeerId& peer, const std::string& name, Instant now) {
   ASPEN_ASSERT(peer.id.value != 0 && peer.id.value != self_.id);
-  auto found = known_.find(peer.id);
-  if (found == known_.end()) {
+  if (!known_.contains(peer.id)) {
     if (!make_room()) return;
-    Acquaintance node{peer.id.value, name, {}, peer.incarnation};
-    found = known_.emplace(peer.id, Known{.node = std::move(node), .near = mesh()}).first;
-    change();
+    add_known({.node = {peer.id.value, name, {}, peer.incarnation}, .near = mesh()});
   }
-  Known& known = found->second;
+  Known& known = known_.at(peer.id);
   if (known.node.incarnation != peer.incarnation) {
     start_anew(known, peer.incarnation);
     // Outranks gossip about the former incarnation. Pulse 0 stays: the record lacks the advertised
@@ -248,6 +256,7 @@ void Acquaintances::set_linked(NodeId id, bool linked, Instant now) noexcept {
   }
   known.parting = false;
   known.unreachable = false;
+  known.refusal.clear();
   known.missed_since.reset();
   if (std::exchange(known.given_up, false)) change();
   for (Contact& each : contacts_) {
@@ -287,11 +296,22 @@ void Acquaintances::give_up(Known& known) {
   change();
 }
 
+void Acquaintances::check_refusal(Known& known) {
+  ASPEN_ASSERT(!known.linked);
+  const Acquaintance& node = known.node;
+  const bool learned = known.shared() && !contact(NodeId(node.id));
+  const std::optional<DialRefusal> refusal = learned ? refusal_of(node.address) : std::nullopt;
+  if (!refusal) return known.refusal.clear();
+  const bool first = std::exchange(known.refusal, explain(*refusal, node.address)).empty();
+  if (first) undialled_.push_back({node.name, node.address, known.refusal});
+}
+
 // While a node is doubted, the verdict of the cluster is awaited.
 void Acquaintances::check_reach(Known& known, Instant now, Duration silence_max) {
   ASPEN_ASSERT(!known.linked && !known.given_up);
   if (!wanted(known, now)) return known.missed_since.reset();
   if (!known.missed_since) known.missed_since = now;
+  if (now - *known.missed_since >= std::min(refusal_grace, silence_max / 2)) check_refusal(known);
   if (known.unreachable || known.node.doubted || now - *known.missed_since <= silence_max) return;
   known.unreachable = true;
   gone_.push_back({known.peer(), Gone::Why::unreachable, false});
@@ -407,10 +427,27 @@ Config Acquaintances::config(Instant now) const {
   return config;
 }
 
-bool Acquaintances::may_dial(NodeId id) const noexcept {
-  if (contact(id)) return true;
-  if (confined(id)) return false;
-  return !on_loopback_ || cluster::is_loopback_address(account_of(id).address);
+std::optional<DialRefusal> Acquaintances::refusal_of(const std::string& learned) const {
+  if (meeting_ != Meeting::automatic) return std::nullopt;
+  Dialler self{self_.address, encrypts_};
+  for (const Contact& each : contacts_) {
+    if (each.self) continue;
+    self.peers.push_back({each.address, each.pinned, each.id.value != 0, each.advertised});
+  }
+  return refusal_to_dial(self, learned);
+}
+
+bool Acquaintances::may_dial(NodeId id, const std::string& address) const {
+  if (!contact(id)) return !confined(id) && !refusal_of(address);
+  return std::ranges::any_of(
+      contacts_, [&](const Contact& each) { return each.id == id && each.address == address; });
+}
+
+std::string Acquaintances::why_undialled() const {
+  for (const auto& [id, known] : known_) {
+    if (!known.refusal.empty() && !known.given_up) return known.refusal;
+  }
+  return {};
 }
 
 bool Acquaintances::confined(NodeId id) const noexcept {

@@ -24,8 +24,7 @@
 // brought. It is dialled only if it is a contact, nothing about it is passed on, and what it says
 // of others is ignored.
 //
-// A node whose own address and contacts are all on loopback dials nothing beyond it: if it hears of
-// other addresses, it is behind a tunnel.
+// In automatic mode, dial_rule.h decides whether any other node is dialled.
 //
 // Bound: nodes_max.
 #pragma once
@@ -38,6 +37,7 @@
 #include <vector>
 
 #include "node/actors/links/link.h"
+#include "node/actors/remote/dial_rule.h"
 #include "node/actors/remote/notices.h"
 #include "node/base/ids.h"
 #include "node/base/membership.h"
@@ -55,6 +55,13 @@ inline constexpr Duration idle_link_max = std::chrono::seconds(10);
 enum class Meeting : std::uint8_t {
   transitive,  // nodes tell each other of those that they know: all find each other
   direct,      // this node is linked with its peers, and with those whose peer it is
+  automatic,   // transitive, but a gossiped address is not dialled beside a tunnel or a pin
+};
+
+struct DialOptions {
+  Meeting meeting = Meeting::automatic;
+  bool encrypts = false;                 // the transport, on every connection
+  std::vector<std::string> pinned = {};  // contacts whose key the transport checks
 };
 
 struct NodeInfo {
@@ -74,7 +81,8 @@ struct NodeInfo {
 [[nodiscard]] NodeId node_id_of(const std::string& address) noexcept;
 
 // A node's incarnation names its mode, so the mode arrives with every handshake and every account,
-// also through nodes of 0.5.0. Their incarnations all mean transitive.
+// also through nodes of 0.5.0. Their incarnations all mean transitive, as an automatic node's
+// does.
 [[nodiscard]] Incarnation with_meeting(Incarnation random, Meeting meeting) noexcept;
 [[nodiscard]] Meeting meeting_of(const Incarnation& incarnation) noexcept;
 
@@ -87,13 +95,15 @@ class Acquaintances {
     std::uint32_t failures = 0;
     bool asked = false;
     bool self = false;
+    bool pinned = false;
+    bool advertised = false;   // by a node that is known, or was
     std::string refusal = {};  // what was said about it last
     Error error = {};          // of the last attempt to reach it
   };
 
   // Up to mesh_max nodes, this one included, are linked with each other.
-  Acquaintances(Acquaintance self, const std::vector<std::string>& contacts, Meeting meeting,
-                std::size_t mesh_max);
+  Acquaintances(Acquaintance self, const std::vector<std::string>& contacts,
+                const DialOptions& dial, std::size_t mesh_max);
 
   [[nodiscard]] const Acquaintance& self() const noexcept { return self_; }
   [[nodiscard]] Meeting meeting() const noexcept { return meeting_; }
@@ -136,7 +146,17 @@ class Acquaintances {
   // What a NodeServer is to dial and to admit. It is another one when take_moved() says so.
   [[nodiscard]] Config config(Instant now) const;
   [[nodiscard]] bool take_moved() noexcept { return std::exchange(moved_, false); }
-  [[nodiscard]] bool may_dial(NodeId id) const noexcept;
+  // `address` is the one that would be dialled, which may be from an earlier config().
+  [[nodiscard]] bool may_dial(NodeId id, const std::string& address) const;
+  struct Undialled {
+    std::string name;
+    std::string address;
+    std::string why;
+  };
+  // The nodes that review() has found to be missing because of dial_rule.h; each is given once.
+  [[nodiscard]] std::vector<Undialled> take_undialled() { return std::exchange(undialled_, {}); }
+  // Why one of them is still not dialled; empty if there is none.
+  [[nodiscard]] std::string why_undialled() const;
   // Whether the two speak only of themselves: it is confined, or this node is in direct mode.
   [[nodiscard]] bool confined(NodeId id) const noexcept;
   // Whether the two tell each other the news.
@@ -193,6 +213,7 @@ class Acquaintances {
     Instant doubted_since = {};
     Instant needed_until = {};
     std::uint64_t list = 0;
+    std::string refusal = {};  // why it is not dialled, once that is reported
 
     [[nodiscard]] PeerId peer() const noexcept { return {NodeId(node.id), node.incarnation}; }
     [[nodiscard]] bool confined() const noexcept {
@@ -205,7 +226,10 @@ class Acquaintances {
   [[nodiscard]] Heard hear_of_self(const Acquaintance& node) noexcept;
   [[nodiscard]] bool contact(NodeId id) const noexcept;
   [[nodiscard]] const std::string& dial_address(const Known& known) const;
+  [[nodiscard]] std::optional<DialRefusal> refusal_of(const std::string& learned) const;
+  void check_refusal(Known& known);
   [[nodiscard]] bool make_room();
+  void add_known(Known known);
   void start_anew(Known& known, const Incarnation& incarnation);
   void give_up(Known& known);
   void check_reach(Known& known, Instant now, Duration silence_max);
@@ -220,10 +244,11 @@ class Acquaintances {
   Acquaintance self_;
   const Meeting meeting_;
   const std::size_t mesh_max_;
-  const bool on_loopback_;
+  const bool encrypts_;
   std::map<NodeId, Known> known_;
   std::vector<Contact> contacts_;  // never reallocated
   std::vector<Gone> gone_;
+  std::vector<Undialled> undialled_;
   std::size_t confined_count_ = 0;  // others do not count them for mesh_max, so nor does this node
   std::uint64_t own_list_ = 0;
   bool doubted_ = false;

@@ -34,7 +34,8 @@ Node::Node(NodeDeps deps, NodeOptions options)
       options_(std::move(options)),
       memory_(memory_of(options_, deps.entropy)),
       board_(memory_.identity.self,
-             Acquaintances(card_of(memory_.identity, options_), options_.peers, options_.meeting,
+             Acquaintances(card_of(memory_.identity, options_), options_.peers,
+                           {options_.meeting, deps.transport_encrypts, options_.pinned_peers},
                            options_.mesh_max),
              {options_.limits, options_.on_event, options_.on_undelivered}, deps.log) {
   connect_handlers();
@@ -45,7 +46,12 @@ void Node::connect_handlers() {
                   [this](const PeerId& peer, const std::string& name, bool brought) {
                     board_.acquaintances().admit(peer, name, brought, board_.now());
                   },
-                  [this](NodeId id) { return board_.acquaintances().may_dial(id); }};
+                  [this](NodeId id) {
+                    // The NodeServer's table lags behind a contact's answer.
+                    const Member* const member = memory_.members.find(id);
+                    return member != nullptr &&
+                           board_.acquaintances().may_dial(id, member->peer_address);
+                  }};
   memory_.handlers[cast_actors] = [this](const PeerId& from, GroupId, Bytes payload) {
     board_.on_cast(from, payload);
   };

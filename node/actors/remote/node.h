@@ -46,7 +46,7 @@ struct NodeOptions {
   std::string listen_address = {};      // empty: the same
   std::vector<std::string> peers = {};  // addresses; one of a running cluster is enough
   union {
-    Meeting meeting = Meeting::transitive;
+    Meeting meeting = Meeting::automatic;
     DiscoveryMode discovery;
   };
   // So many nodes are linked with each other. Of more, each is linked with some ten, and for a
@@ -72,6 +72,8 @@ struct NodeOptions {
   // Admits peers that prove nothing: a node without a secret may then use brought streams and,
   // without certificates too, addresses beyond loopback.
   bool insecure_peers = false;
+  // Those of `peers` whose key the transport checks (dial_rule.h). quic_transport() adds its pins.
+  std::vector<std::string> pinned_peers = {};
 };
 
 struct NodeDeps {
@@ -81,6 +83,7 @@ struct NodeDeps {
   LogSink& log;
   Telemetry& telemetry;
   bool transport_authenticates = false;  // it admits only nodes of the cluster, as mutual TLS does
+  bool transport_encrypts = false;       // every connection, so a gossiped address is no downgrade
 };
 
 // The state that node/actors/durable keeps for a node.

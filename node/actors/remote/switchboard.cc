@@ -163,15 +163,6 @@ void Switchboard::part_with_gone() {
     if (restarted) why = "the actor's node has restarted";
     if (gone.why == Why::stopped) why = "the actor's node was stopped";
     const bool alive = gone.why == Why::unreachable;
-    if (alive && !acquaintances_.confined(gone.peer.id) && !acquaintances_.may_dial(gone.peer.id)) {
-      const std::string name = acquaintances_.name_of(gone.peer.id);
-      const char* const rule =
-          "this node's address and peers are all on loopback: list one peer by its advertised "
-          "address";
-      log_.warn(component, "a node beyond loopback is not dialled",
-                {{"peer", name}, {"why", rule}});
-      emit({NodeEvent::Kind::refused, name, {}, rule});
-    }
     // Its actors may still be gossiped, and must find the session given up.
     if (alive) ASPEN_MAYBE(session_with(gone.peer) != nullptr);
     const auto known = sessions_.find(gone.peer);
@@ -314,6 +305,10 @@ void Switchboard::on_tick(Duration silence_max) {
     next_review_ = now() + acquaintances_.review_interval();
     std::vector<Acquaintance> doubted = acquaintances_.review(now(), silence_max);
     if (!doubted.empty()) spread(Met{std::move(doubted)});
+    for (const Acquaintances::Undialled& node : acquaintances_.take_undialled()) {
+      log_.warn(component, node.why, {{"node", node.name}});
+      emit({NodeEvent::Kind::refused, node.name, node.address, node.why});
+    }
     part_with_gone();
     revive_parted();
   }

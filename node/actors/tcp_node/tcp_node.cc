@@ -19,7 +19,7 @@ void apply_node_options(const remote::NodeOptions& from, remote::NodeOptions& to
   };
   apply(&Options::listen_address, &Options::meeting, &Options::mesh_max, &Options::silence_max,
         &Options::limits, &Options::timing, &Options::linger, &Options::format,
-        &Options::insecure_peers);
+        &Options::insecure_peers, &Options::pinned_peers);
   if (from.on_event) to.on_event = from.on_event;
   if (from.on_undelivered) to.on_undelivered = from.on_undelivered;
 }
@@ -97,7 +97,8 @@ TcpNode::TcpNode(std::unique_ptr<tcp::TcpTransport> its_transport, TcpNodeOption
                    {},
                    SaturatedDuration(options.others.linger),
                    std::move(its_secure)},
-      Node({links, authenticator, entropy, log, telemetry, transport_authenticates(options)},
+      Node({links, authenticator, entropy, log, telemetry, transport_authenticates(options),
+            secure != nullptr && options.transport.encrypts},
            options_of(options)),
       system_(threads_of(options, *transport)) {}
 

@@ -43,6 +43,7 @@ struct TransportOption {
   std::function<Result<std::unique_ptr<Transport>>(tcp::TcpTransport& tcp, TcpNodeOptions& options)>
       open = {};
   bool authenticates = false;  // it admits only nodes of the cluster, so the secret is optional
+  bool encrypts = false;       // every connection: it has no plaintext fallback
 };
 struct RactorOption {
   // Spawns the actor that speaks the protocol; the node's threads do not run yet.

@@ -63,7 +63,7 @@ TransportOption mutual_tls(TlsFiles files) {
     if (!tls) return tl::unexpected<Error>(tls.error());
     return std::make_unique<OwningTlsTransport>(std::move(*certificates), std::move(*tls));
   };
-  return {.open = std::move(open), .authenticates = true};
+  return {.open = std::move(open), .authenticates = true, .encrypts = true};
 }
 
 }  // namespace aspen::net

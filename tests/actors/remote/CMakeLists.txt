@@ -1,7 +1,7 @@
 aspen_test(remote_test LABEL unit
-           SOURCES acquaintances_test.cc codec_test.cc delivery_test.cc evolution_test.cc
-                   membership_test.cc node_test.cc outbox_test.cc permission_test.cc
-                   sim_nodes_test.cc
+           SOURCES acquaintances_test.cc codec_test.cc delivery_test.cc dial_rule_test.cc
+                   evolution_test.cc membership_test.cc node_test.cc outbox_test.cc
+                   permission_test.cc sim_nodes_test.cc
            DEPS aspen_remote)
 aspen_test(remote_world_test LABEL sim SOURCES world_test.cc DEPS aspen_remote)
 aspen_test(remote_many_nodes_test LABEL sim EXTENDED SOURCES many_nodes_test.cc DEPS aspen_remote)

@@ -42,7 +42,7 @@ class AdvertisedAddress : public testing::TestWithParam<int> {
 
  private:
   Acquaintance node_ = announcement("b");
-  Acquaintances known_{announcement("a"), {}, Meeting::transitive, 3};
+  Acquaintances known_{announcement("a"), {}, {}, 3};
 };
 
 INSTANTIATE_TEST_SUITE_P(Restarts, AdvertisedAddress, testing::Range(0, 4));
@@ -66,19 +66,24 @@ TEST_P(AdvertisedAddress, ReplacesAnEarlierAliasAndOutlastsALaterOne) {
   EXPECT_EQ(recorded_address(), "b:7000");
 }
 
-TEST(GossipedAddress, IsNotDialledFromBehindATunnel) {
-  const auto dials = [](const Acquaintance& self, const char* contact, const char* host) {
-    Acquaintances known(self, {contact}, Meeting::transitive, 8);
-    const Acquaintance other = announcement(host);
-    EXPECT_EQ(known.hear(other, {}), Acquaintances::Heard::news);
-    return known.may_dial(NodeId(other.id));
-  };
-  const Acquaintance client{1, "client", "", {1, 1}};
-  EXPECT_FALSE(dials(client, "localhost:7001", "b"));
-  EXPECT_FALSE(dials(announcement("localhost"), "127.0.0.1:7001", "b"));
-  EXPECT_TRUE(dials(client, "127.0.0.1:7001", "localhost"));
-  EXPECT_TRUE(dials(client, "seed:7000", "b"));
-  EXPECT_TRUE(dials(announcement("a"), "127.0.0.1:7001", "b"));
+TEST(GossipedAddress, StaysPermittedWhenAListedNodeIsForgotten) {
+  Acquaintances known({1, "client", "", {1, 1}}, {"a:7000"}, {.pinned = {"a:7000"}}, 8);
+  const Acquaintance b = announcement("b");
+  EXPECT_EQ(known.hear(b, {}), Acquaintances::Heard::news);
+  EXPECT_FALSE(known.may_dial(NodeId(b.id), b.address));
+  EXPECT_EQ(known.hear(announcement("a"), {}), Acquaintances::Heard::news);
+  EXPECT_TRUE(known.may_dial(NodeId(b.id), b.address));
+  known.set_linked(NodeId(b.id), true, {});
+  EXPECT_EQ(known.review(Instant() + forgotten_after, std::chrono::seconds(3)).size(), 1U);
+  EXPECT_TRUE(known.review(Instant() + 2 * forgotten_after, std::chrono::seconds(3)).empty());
+  ASSERT_EQ(known.size(), 2U);
+  EXPECT_TRUE(known.may_dial(NodeId(b.id), b.address));
+}
+
+TEST(Incarnations, OfAnAutomaticNodeAreThoseOfATransitiveOne) {
+  for (const Incarnation random : {Incarnation{1, 2}, Incarnation{3, 0xd1ec}}) {
+    EXPECT_EQ(with_meeting(random, Meeting::automatic), with_meeting(random, Meeting::transitive));
+  }
 }
 
 class ContactAlias : public testing::TestWithParam<Meeting> {
@@ -93,16 +98,17 @@ class ContactAlias : public testing::TestWithParam<Meeting> {
   // Empty: it is not dialled.
   [[nodiscard]] std::string dialled(const Acquaintance& node) const {
     const NodeId id(node.id);
-    return known_.may_dial(id) ? known_.config({}).find(id)->peer_address : std::string();
+    const std::string address = known_.config({}).find(id)->peer_address;
+    return known_.may_dial(id, address) ? address : std::string();
   }
 
   const Acquaintance b_ = announcement("b");
-  Acquaintances known_{announcement("a"), {"tunnel:1", "tunnel:2"}, GetParam(), 8};
+  Acquaintances known_{announcement("a"), {"tunnel:1", "tunnel:2"}, {GetParam()}, 8};
   const std::vector<Acquaintances::Contact*> contacts_ = known_.due({});
 };
 
 INSTANTIATE_TEST_SUITE_P(Modes, ContactAlias,
-                         testing::Values(Meeting::transitive, Meeting::direct));
+                         testing::Values(Meeting::automatic, Meeting::transitive, Meeting::direct));
 
 TEST_P(ContactAlias, IsTheOnlyAddressThatIsDialled) {
   answer(*contacts_[0], b_);
@@ -110,6 +116,7 @@ TEST_P(ContactAlias, IsTheOnlyAddressThatIsDialled) {
   EXPECT_TRUE(known_.due({}).empty());
   known_.set_linked(NodeId(b_.id), false, {});
   EXPECT_EQ(dialled(b_), "tunnel:1");
+  EXPECT_FALSE(known_.may_dial(NodeId(b_.id), b_.address)) << "as a stale config has it";
   contacts_[0]->error = {Code::unavailable, "refused"};
   EXPECT_EQ(dialled(b_), "tunnel:2");
   contacts_[1]->error = contacts_[0]->error;

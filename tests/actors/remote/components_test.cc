@@ -4,8 +4,10 @@
 #include <sys/socket.h>
 
 #include <chrono>
+#include <future>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "node/actors/ractor_node/ractor_node.h"
 #include "node/actors/tls_node/tls_node.h"
@@ -58,7 +60,58 @@ struct Components : testing::Test {
                          });
     return sum ? Code::ok : sum.error().code;
   }
+  // Whether a new node connects to the server, rather than report that it does not dial it.
+  bool dials_server(net::TcpNodeOptions options) {
+    options.name = "client";
+    options.secret = secret;
+    std::promise<bool> outcome;
+    options.node.on_event = [&outcome, known = false](const NodeEvent& event) mutable {
+      const bool ready = event.kind == NodeEvent::Kind::ready;
+      const bool decisive = ready || event.text.find("is not dialled") != std::string::npos;
+      if (event.node != "server" || !decisive) return;
+      if (!std::exchange(known, true)) outcome.set_value(ready);
+    };
+    const auto client = TcpNode::start(std::move(options)).value();
+    std::future<bool> dialled = outcome.get_future();
+    const bool decided = dialled.wait_for(std::chrono::seconds(30)) == std::future_status::ready;
+    EXPECT_TRUE(decided);
+    return decided && dialled.get();
+  }
 };
+
+// TCP on which every host is this machine.
+class EveryHostIsLocal final : public Transport {
+ public:
+  explicit EveryHostIsLocal(Transport& tcp) : tcp_(tcp) {}
+  Result<std::unique_ptr<Listener>> listen(const std::string& address,
+                                           ListenerSink& sink) override {
+    return tcp_.listen(local(address), sink);
+  }
+  Result<std::unique_ptr<Stream>> connect(const std::string& address) override {
+    return tcp_.connect(local(address));
+  }
+
+ private:
+  static std::string local(const std::string& address) {
+    return "127.0.0.1" + address.substr(address.rfind(':'));
+  }
+  Transport& tcp_;
+};
+
+TEST_F(Components, AClientOnLoopbackDialsBeyondItOnlyIfItsTransportEncrypts) {
+  TransportOption transport{.open = [](net::tcp::TcpTransport& tcp, net::TcpNodeOptions&) {
+    return Result<std::unique_ptr<Transport>>(std::make_unique<EveryHostIsLocal>(tcp));
+  }};
+  secret = "0123456789abcdef";
+  const std::string seed = address;
+  address = "far:" + std::to_string(support::free_port());
+  serve(transport);
+  const auto other = TcpNode::start({"seed", seed, secret, {address}, {}, {}, transport}).value();
+  EXPECT_FALSE(dials_server({.name = {}, .peers = {seed}, .transport = transport}));
+  transport.encrypts = true;
+  EXPECT_TRUE(dials_server({.name = {}, .peers = {seed}, .transport = transport}));
+  EXPECT_TRUE(net::mutual_tls({}).encrypts);
+}
 
 TEST_F(Components, TlsAdmitsOnlyCertificatesOfItsAuthority) {
   serve(net::mutual_tls(issue(authority, "server")));
@@ -185,6 +238,34 @@ TEST_F(Components, APinOnAnAliasHoldsAfterAReconnect) {
   const auto found = client->find<CounterProtocol>("impostor", timeout);
   ASSERT_FALSE(found);
   EXPECT_EQ(found.error().code, Code::unauthenticated);
+}
+
+TEST_F(Components, GossipDoesNotBypassAWrongPinOnAnAlias) {
+  secret = "0123456789abcdef";
+  const auto new_key = [this](const std::string& name) {
+    return file(
+        name,
+        authority.issue({.hosts = {}, .addresses = {}, .key = support::KeyKind::ed25519}).key);
+  };
+  const std::string key = new_key("own");
+  serve(net::quic_transport({.key_file = key}));
+  const TransportOption quic = net::quic_transport();
+  const std::string seed = "127.0.0.1:" + std::to_string(support::free_port());
+  const auto other = TcpNode::start({"seed", seed, secret, {address}, {}, {}, quic}).value();
+  const std::string alias = "@localhost" + address.substr(address.find(':'));
+  net::TcpNodeOptions client{.name = {}, .transport = quic};
+  client.peers = {seed, net::quic_public_key(key).value() + alias};
+  EXPECT_TRUE(dials_server(client));
+  client.peers = {seed, net::quic_public_key(new_key("other")).value() + alias};
+  EXPECT_FALSE(dials_server(client));
+  client.node.discovery = DiscoveryMode::transitive;
+  EXPECT_TRUE(dials_server(client));
+}
+
+TEST_F(Components, QuicEncryptsUnlessItFallsBackToPlaintext) {
+  EXPECT_TRUE(net::quic_transport().encrypts);
+  EXPECT_FALSE(net::quic_transport({.tcp_fallback = true}).encrypts);
+  EXPECT_TRUE(net::quic_transport({.tls = issue(authority, "a"), .tcp_fallback = true}).encrypts);
 }
 
 TEST_F(Components, QuicUsesTcpOnlyOnRequest) {

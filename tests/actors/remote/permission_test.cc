@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "tests/actors/remote/counter.h"
 #include "tests/actors/remote/sim_nodes.h"
@@ -64,6 +65,7 @@ void expect_only_the_stream_is_used(const std::string& address, Meeting meeting)
 
 TEST(DialPermission, NobodyDialsWhatItLearnedThroughABroughtStream) {
   for (const char* address : {"", "c:7000"}) {
+    expect_only_the_stream_is_used(address, Meeting::automatic);
     expect_only_the_stream_is_used(address, Meeting::transitive);
     expect_only_the_stream_is_used(address, Meeting::direct);
   }
@@ -123,6 +125,114 @@ TEST(DialPermission, ANodeBehindATunnelSaysWhyItDialsNoOther) {
   EXPECT_EQ(programs["c"].count(Kind::ready, "localhost"), 1U);
   EXPECT_EQ(programs["c"].count(Kind::proven, "b"), 0U);
   EXPECT_EQ(programs["c"].count(Kind::refused, "b"), 1U);
+}
+
+// The members a, b and d, and the client c without an address, which lists a.
+struct LearnedAddress : testing::Test, ListenerSink {
+  LearnedAddress() {
+    client.options.address = {};
+    client.setup.on_log = [this](const std::string& line) {
+      if (line.find("is not dialled") != std::string::npos) logged.push_back(line);
+    };
+  }
+  // b advertises an address at which this test listens. The client lists b by an alias, which
+  // refuses it until admit().
+  void list_b_by_a_late_alias() {
+    programs["b"].options.address = "open:7000";
+    programs["b"].options.listen_address = "b:7000";
+    listener = programs.network.host("open").listen("open:7000", *this).value();
+    client.options.peers.emplace_back("b:7000");
+    programs.network.reject("c", "b");
+  }
+  void on_accept(std::unique_ptr<Stream> stream) override {
+    if (stream->peer_address().starts_with("c:")) ++bypasses;
+  }
+  bool becomes_ready(const std::string& node, std::size_t times = 1) {
+    const auto ready = [&] { return client.count(Kind::ready, node) == times; };
+    return programs.run_until(ready, 10s) < 10s;
+  }
+
+  std::vector<std::string> logged;
+  SimPrograms programs{7, 4};
+  SimProgram& client = programs["c"];
+  std::unique_ptr<Listener> listener;
+  int bypasses = 0;
+};
+
+TEST_F(LearnedAddress, IsNotDialledBesideATunnelThatComesUpLate) {
+  list_b_by_a_late_alias();
+  programs.start();
+  programs.world.run_for(3s);
+  EXPECT_EQ(logged.size(), 2U) << "b and d, before a request would time out";
+  programs.world.run_for(60s);
+  const auto found = client.node().find<CounterProtocol>("counter@b");
+  ASSERT_FALSE(found);
+  EXPECT_NE(std::string(found.error().what).find("b:7000 may be a tunnel"), std::string::npos);
+  programs.network.admit("c", "b");
+  EXPECT_TRUE(becomes_ready("b"));
+  programs.network.cut("c", "b");
+  EXPECT_TRUE(becomes_ready("b", 2));
+  EXPECT_EQ(bypasses, 0);
+  EXPECT_EQ(client.count(Kind::proven, "d"), 0U);
+  EXPECT_EQ(logged.size(), 2U);
+}
+
+TEST_F(LearnedAddress, IsDialledOnRequest) {
+  list_b_by_a_late_alias();
+  client.options.discovery = DiscoveryMode::transitive;
+  programs.start();
+  EXPECT_TRUE(becomes_ready("d"));
+  programs.world.run_for(30s);
+  EXPECT_GT(bypasses, 0);
+  EXPECT_TRUE(logged.empty());
+}
+
+TEST_F(LearnedAddress, IsDialledByAMemberWithADeadSeed) {
+  client.options.address = "c:7000";
+  client.options.peers.emplace_back("nobody:7000");
+  programs.network.reject("d", "c");
+  programs.start();
+  EXPECT_TRUE(becomes_ready("d"));
+}
+
+TEST_F(LearnedAddress, WaitsUntilAPinnedAliasHasAnswered) {
+  list_b_by_a_late_alias();
+  client.options.address = "c:7000";
+  client.options.pinned_peers = {"b:7000"};
+  for (const char* other : {"b", "d"}) programs.network.reject(other, "c");
+  programs.start();
+  programs.world.run_for(60s);
+  EXPECT_EQ(client.count(Kind::proven, "d"), 0U);
+  programs.network.admit("c", "b");
+  EXPECT_TRUE(becomes_ready("b"));
+  EXPECT_TRUE(becomes_ready("d"));
+  EXPECT_EQ(bypasses, 0);
+}
+
+TEST_F(LearnedAddress, IsDialledOnceEverySeedIsKnownAndAfterTheirEnd) {
+  client.options.peers.emplace_back("b:7000");
+  for (const char* name : {"a", "c", "d"}) programs[name].start();
+  programs.world.run_for(60s);
+  EXPECT_EQ(client.count(Kind::proven, "d"), 0U);
+  programs.network.reject("c", "b");  // the client only hears of it
+  programs["b"].start();
+  EXPECT_TRUE(becomes_ready("d"));
+  programs["a"].crash();
+  programs["b"].crash();
+  programs.world.run_for(forgotten_after + 60s);
+  EXPECT_EQ(client.count(Kind::cut, "d"), 0U);
+  programs.network.cut("c", "d");
+  EXPECT_TRUE(becomes_ready("d", 2));
+}
+
+TEST_F(LearnedAddress, IsNotReportedWhileASeedIsOnlySlow) {
+  client.options.peers.emplace_back("b:7000");
+  for (const char* name : {"a", "c", "d"}) programs[name].start();
+  programs.world.run_for(1s);
+  programs["b"].start();
+  EXPECT_TRUE(becomes_ready("d"));
+  programs.world.run_for(30s);
+  EXPECT_TRUE(logged.empty());
 }
 
 TEST(Credentials, ANodeWithoutAnyStaysOnLoopback) {
