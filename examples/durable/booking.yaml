@@ -50,6 +50,7 @@ spec:
         - name: BOOKING_SECRET
           valueFrom:
             secretKeyRef: {name: booking-peers, key: secret}
+        # List every pod: the command-line client has no address, so it dials only these names.
         - name: BOOKING_PEERS
           value: booking-0.booking:7000,booking-1.booking:7000,booking-2.booking:7000
         - {name: BOOKING_STORE, value: "demo-client.default.svc:2379"}

@@ -176,7 +176,9 @@ void Hub::search_again(Instant now) {
     if (!refused && now < waiting.deadline) return false;
     Error error{Code::not_found, "no node exposes an actor with this name"};
     const std::string undialled = board_.acquaintances().why_undialled();
-    if (!undialled.empty()) error = fail(error.code, "no actor was found; " + undialled).value();
+    if (!undialled.empty()) {
+      error = fail(error.code, "no actor was found, and nodes are missing: " + undialled).value();
+    }
     if (isolation) error.what = "no actor was found: this node cannot connect to any of its peers";
     waiting.responder.fail(refused ? *isolation : error);
     return true;
