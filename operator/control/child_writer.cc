@@ -97,7 +97,9 @@ StepResult<Object> ChildWriter::find(const ApiResource& resource, const std::str
   const bool orphan = is_orphan_of(*object, cluster_);
   const bool is_ca =
       resource == resources::secrets && name == secret_name(cluster_, SecretKind::authority);
-  if (orphan && !is_ca) return adopt(resource, *object);
+  const bool is_crl =
+      resource == resources::secrets && name == plan::crl_secret_name(cluster_.name);
+  if (orphan && !is_ca && !is_crl) return adopt(resource, *object);
   const bool of_former = is_owned_by_another(*object, cluster_.uid);
   if (orphan && !of_former) return object;
   if (is_ca && !of_former && is_trusted_ca(api_, cluster_, *object)) {

@@ -3,7 +3,8 @@
 // cluster at rest costs no write, and a change by somebody else is set right.
 //
 // An object of our name that somebody else controls is never written: the obstacle is `foreign`.
-// One with our labels and no controller is adopted, except the CA: keep_data() sets its owners.
+// One with our labels and no controller is adopted, except the CA and its revocation list:
+// keep_data() sets their owners.
 //
 // Owner: the pass.
 #pragma once

@@ -62,7 +62,6 @@ class ClientReconciler::ClientPass {
       reconcile_client(client);
     }
     if (ca_) revoke_certificates(clients);
-    if (ca_ && !cluster_) update_orphaned_crl();
     if (failed_) return {true, client_retry};
     if (!listed && ca_) return {false, unlisted_check};
     return {false, clients.all.empty() ? Duration() : renewal_check};
@@ -107,8 +106,9 @@ class ClientReconciler::ClientPass {
     if (cluster_ && cluster_->spec.tls == api::TlsMode::disabled) return;
     api::Cluster named;
     named.name = key_.name;
-    ca_secret_ = api_.seen(resources::secrets, secret_name(named, SecretKind::authority));
-    if (ca_secret_ != nullptr) ca_ = read_secret(*ca_secret_);
+    secrets_ = {api_.seen(resources::secrets, secret_name(named, SecretKind::authority)),
+                api_.seen(resources::secrets, plan::crl_secret_name(key_.name))};
+    if (secrets_.ca != nullptr) ca_ = read_secret(*secrets_.ca);
   }
 
   // Nothing unless the Secret is the client's, and has a certificate that the CA issued for it.
@@ -128,7 +128,7 @@ class ClientReconciler::ClientPass {
   // The Secrets also show certificates of release 0.5.0, and those of a pass that was cut short.
   void record_certificates(const KnownClients& clients) {
     plan::CertificateIndex& index = record_.certificates.index;
-    index.merge(ca_->index);
+    index.merge(read_index(*ca_, secrets_.crl.get()).to_text());
     const Store& secrets = ports_.caches.store(resources::client_secrets);
     for (const api::Client& client : clients.all) {
       const Object secret = secrets.find({client.space, client.secret});
@@ -142,27 +142,14 @@ class ClientReconciler::ClientPass {
       return withdrawn_.contains(client.uid) ||
              (cluster_ && !plan::is_open_to(*cluster_, client.space));
     });
-    const std::int64_t now = unix_seconds(ports_.clock);
-    for (Event& event : record_.certificates.write(api_, *ca_secret_, clients, now)) {
+    const SecretMaker maker(ports_.authority, unix_seconds(ports_.clock));
+    for (Event& event : record_.certificates.write(api_, maker, secrets_, clients)) {
       ports_.log.warn("clients", event.note, {{"cluster", to_string(key_)}});
       if (resource_ == nullptr) continue;
       event.regarding = ObjectReference::of(*resource_);
       ports_.events.record(std::move(event));
     }
     failed_ = failed_ || !record_.certificates.saved();
-  }
-
-  // Pods and their list can outlive the resource, whose reconcile would otherwise write it.
-  void update_orphaned_crl() {
-    const std::string name = plan::crl_secret_name(key_.name);
-    const Object present = api_.seen(resources::secrets, name);
-    if (present == nullptr) return;
-    const auto made =
-        SecretMaker(ports_.authority, unix_seconds(ports_.clock)).make_crl(*ca_, present.get());
-    if (!made || !*made) return;
-    Patch patch;
-    patch.body = **made;
-    if (!api_.patch(resources::secrets, name, patch)) failed_ = true;
   }
 
   // The CA that the client may use. The error is the message for its status.
@@ -245,6 +232,7 @@ class ClientReconciler::ClientPass {
     facts.has_secret = is_usable_by(secret, client);
     const auto leaf = certificate_in(secret, client);
     facts.signed_by_cluster = leaf && !record_.certificates.index.is_revoked(leaf->serial);
+    facts.index_is_full = record_.certificates.index.size() >= plan::full_access_certificates_max;
     return facts;
   }
 
@@ -301,8 +289,8 @@ class ClientReconciler::ClientPass {
   ClusterApi api_;  // in the cluster's namespace
   const Object resource_;
   std::optional<api::Cluster> cluster_;
-  Object ca_secret_;
-  std::optional<SecretContent> ca_;  // its content
+  IndexWriter::Secrets secrets_;
+  std::optional<SecretContent> ca_;  // the content of the CA's Secret
   std::set<std::string> withdrawn_;  // uids of clients that are not entitled to their certificate
   AccessWriter::RoleErrors access_errors_;
   bool failed_ = false;  // something must be tried again that no event will announce

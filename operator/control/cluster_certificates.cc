@@ -7,7 +7,7 @@
 #include "operator/control/data_keeper.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
-#include "operator/plan/children.h"
+#include "operator/plan/ownership.h"
 #include "operator/plan/pods.h"
 
 namespace aspen::control {
@@ -78,18 +78,6 @@ StepResult<> ClusterCertificates::issue() {
   return all;
 }
 
-std::string ClusterCertificates::index_trouble() const {
-  const std::string name = secret_name(cluster_, SecretKind::authority);
-  const Object secret = ports_.api.seen(resources::secrets, name);
-  if (!in_use() || secret == nullptr || !is_true(*secret, {"immutable"})) return {};
-  const bool has_index = field(*secret, {"data", certificate_index_key}) != nullptr;
-  if (!has_index && ports_.api.all_seen(resources::aspen_clients).empty()) return {};
-  return "Secret " + name +
-         " is immutable, so the certificates of AspenClients can be neither issued nor revoked: "
-         "pause the cluster, recreate the Secret with the same data and labels, and resume. If an "
-         "AspenClient was deleted meanwhile, also rotate the CA";
-}
-
 StepResult<> ClusterCertificates::write_crl() {
   const auto ca = in_use() ? known(SecretKind::authority) : std::nullopt;
   if (!ca) return {};
@@ -101,7 +89,7 @@ StepResult<> ClusterCertificates::write_crl() {
   if (!*made) return {};
   Json secret = {{"apiVersion", "v1"},
                  {"kind", "Secret"},
-                 {"metadata", plan::metadata_of(cluster_, name)},
+                 {"metadata", plan::data_metadata(cluster_, name)},
                  {"type", "Opaque"}};
   secret.merge_patch(**made);
   const StepResult<> written = write(std::move(secret), *present);

@@ -44,10 +44,8 @@ class ClusterCertificates {
   // Writes what is due. Without TLS there is nothing to do, nor before there is a CA: issuance()
   // tells of it.
   [[nodiscard]] StepResult<> issue();
-  // Keeps the members' revocation list in line with the CA's index. Members start only with it.
+  // Creates the members' revocation list, without which they do not start, and repairs it.
   [[nodiscard]] StepResult<> write_crl();
-  // Why the clients' reconcile cannot write that index, for Degraded; empty: nothing is known.
-  [[nodiscard]] std::string index_trouble() const;
   // What an issuer was asked for and has not given. Its `lasting` is left to the caller.
   [[nodiscard]] std::optional<plan::Issuance> issuance() const;
   // One stage further, if the CA's Secret is as it was decided on.

@@ -9,6 +9,7 @@
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/ownership.h"
+#include "operator/plan/pods.h"
 
 namespace aspen::control {
 
@@ -83,8 +84,11 @@ StepResult<> keep_data(ClusterApi& api, const api::Cluster& cluster) {
   for (const Object& claim : api.all_seen(resources::claims)) {
     if (is_members_claim(*claim, cluster)) keep(resources::claims, *claim);
   }
-  const Object ca = api.seen(resources::secrets, secret_name(cluster, SecretKind::authority));
-  if (ca != nullptr && is_kept_for(*ca, cluster)) keep(resources::secrets, *ca);
+  for (const std::string& name :
+       {secret_name(cluster, SecretKind::authority), plan::crl_secret_name(cluster.name)}) {
+    const Object secret = api.seen(resources::secrets, name);
+    if (secret != nullptr && is_kept_for(*secret, cluster)) keep(resources::secrets, *secret);
+  }
   return all;
 }
 

@@ -1,5 +1,6 @@
-// Writes on a cluster's claims and CA whether they are deleted with it, and whether they are
-// protected: see plan/ownership.h. Kubernetes acts on that also while no operator runs.
+// Writes on a cluster's claims, CA and revocation list whether they are deleted with it, and
+// whether they are protected: see plan/ownership.h. Kubernetes acts on that also while no operator
+// runs.
 #pragma once
 
 #include <string>

@@ -1,60 +1,64 @@
 #include "operator/control/index_writer.h"
 
+#include <utility>
+
 #include "node/base/base64.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
-#include "operator/control/secrets.h"
-#include "operator/plan/pods.h"
 
 namespace aspen::control {
 namespace {
 
 constexpr const char* revoke_action = "RevokeCertificates";
 
-// The operator of 0.5.0 made pods without the list, and an upgrade restarts none.
-bool has_pods_without_crl(const ClusterApi& api, const std::string& cluster_name) {
-  const Object workload = api.seen(resources::stateful_sets, cluster_name);
-  const Json* const volumes =
-      workload ? field(*workload, {"spec", "template", "spec", "volumes"}) : nullptr;
-  return volumes != nullptr &&
-         to_text(*volumes).find(plan::crl_secret_name(cluster_name)) == std::string::npos;
+// Returns why the Secret cannot be changed; empty: it has the changes.
+std::string update_secret(ClusterApi& api, const Json& secret, Json changes) {
+  Json changed = secret;
+  changed.merge_patch(changes);
+  if (changed == secret) return {};
+  const std::string name = text_field(secret, {"metadata", "name"});
+  Patch patch;
+  patch.body = std::move(changes);
+  only_as_seen(patch.body, text_field(secret, {"metadata", "uid"}), version_of(secret));
+  const ApiResult<Json> written = api.patch(resources::secrets, name, patch);
+  return written ? "" : "Secret " + name + " cannot be updated: " + to_string(written.error());
 }
 
 }  // namespace
 
-void IndexWriter::save(ClusterApi& api, const Json& ca_secret) {
-  const std::string text = index.empty() ? "" : encode_base64(index.to_text());
-  const std::string name = text_field(ca_secret, {"metadata", "name"});
-  ApiResult<Json> written;
-  if (text != text_field(ca_secret, {"data", certificate_index_key})) {
-    Patch patch;
-    patch.body["data"][certificate_index_key] = text.empty() ? Json() : Json(text);
-    only_as_seen(patch.body, text_field(ca_secret, {"metadata", "uid"}), version_of(ca_secret));
-    written = api.patch(resources::secrets, name, patch);
+void IndexWriter::save(ClusterApi& api, SecretMaker& maker, const Secrets& secrets) {
+  const Json text = index.empty() ? Json() : Json(encode_base64(index.to_text()));
+  const Json with_index = {{"data", {{certificate_index_key, text}}}};
+  error_.clear();
+  if (secrets.crl != nullptr) {
+    Json crl = *secrets.crl;
+    crl.merge_patch(with_index);
+    Json changes = with_index;
+    // A CA that cannot sign makes the cluster Degraded, and the list follows once it can.
+    const auto list = maker.make_crl(read_secret(*secrets.ca).value(), &crl);
+    if (list && *list) {
+      changes = **list;
+      changes["data"][certificate_index_key] = text;
+    }
+    error_ = update_secret(api, *secrets.crl, std::move(changes));
   }
-  failures_ = written ? 0 : failures_ + 1;
-  if (!written) error_ = "Secret " + name + " cannot be updated: " + to_string(written.error());
+  const bool needs_copy = secrets.crl == nullptr || !is_true(*secrets.ca, {"immutable"});
+  if (error_.empty() && needs_copy) error_ = update_secret(api, *secrets.ca, with_index);
+  failures_ = error_.empty() ? 0 : failures_ + 1;
 }
 
-std::vector<Event> IndexWriter::write(ClusterApi& api, const Json& ca_secret,
-                                      const KnownClients& allowed, std::int64_t now) {
+std::vector<Event> IndexWriter::write(ClusterApi& api, SecretMaker maker, const Secrets& secrets,
+                                      const KnownClients& allowed) {
   std::vector<Event> events;
-  if (index.update(allowed.all, allowed.complete_for, now) > 0) {
+  if (index.update(allowed.all, allowed.complete_for, maker.now()) > 0) {
     const std::string note = "More than " + std::to_string(plan::revoked_max) +
                              " revoked certificates have not expired, and the oldest have left "
                              "the revocation list: rotate the CA";
     events.push_back({EventType::warning, "RevocationListFull", revoke_action, note});
   }
-  save(api, ca_secret);
+  save(api, maker, secrets);
   if (reported_.is_new("save", lasting_error()))
     events.push_back({EventType::warning, "RevocationFailed", revoke_action, lasting_error()});
-  const std::string cluster_name = text_field(ca_secret, {"metadata", "labels", cluster_label});
-  const bool ignored = !index.revoked().empty() && has_pods_without_crl(api, cluster_name);
-  const std::string note =
-      "The pods predate the revocation list, and accept revoked certificates until spec.version "
-      "or another setting of the pods changes";
-  if (reported_.is_new("pods", ignored ? note : ""))
-    events.push_back({EventType::warning, "RevocationNotEnforced", revoke_action, note});
   return events;
 }
 

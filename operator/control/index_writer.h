@@ -1,6 +1,8 @@
-// Keeps the index of the AspenClients' certificates in the CA's Secret. So the revocations go
-// wherever the CA goes, and are recorded also while the cluster is absent, hibernated or paused.
-// ClusterCertificates derives the members' revocation list from it.
+// Saves the index of the AspenClients' certificates, and with it the members' revocation list. The
+// index is in the list's Secret, and a copy in the CA's. Both outlive the resource, so revocations
+// are recorded also while the cluster is absent, hibernated or paused.
+//
+// Invariant: losing one Secret's index readmits nobody. Each is rebuilt from the other.
 //
 // Owner: the cluster's record in ClientReconciler. Thread: one at a time.
 #pragma once
@@ -10,26 +12,32 @@
 
 #include "operator/control/access_writer.h"
 #include "operator/control/cluster_api.h"
+#include "operator/control/secrets.h"
 #include "operator/plan/certificate_index.h"
 
 namespace aspen::control {
 
 class IndexWriter {
  public:
-  // It outlasts a pass, and so has what could not be saved yet, or was removed from the Secret.
+  struct Secrets {
+    Object ca;   // it has a content
+    Object crl;  // null until the cluster's reconcile has created it
+  };
+
+  // It outlasts a pass, and so has what could not be saved yet, or was removed from the Secrets.
   plan::CertificateIndex index;
 
-  // Revokes the certificates of all but `allowed`, and saves the index if `ca_secret` has another.
-  // Returns the Events that are due, without their object.
-  [[nodiscard]] std::vector<Event> write(ClusterApi& api, const Json& ca_secret,
-                                         const KnownClients& allowed, std::int64_t now);
+  // Revokes the certificates of all but `allowed`, and updates the Secrets that differ. Returns the
+  // Events that are due, without their object.
+  [[nodiscard]] std::vector<Event> write(ClusterApi& api, SecretMaker maker, const Secrets& secrets,
+                                         const KnownClients& allowed);
 
   [[nodiscard]] bool saved() const noexcept { return failures_ == 0; }
   // Empty until saving has failed twice: the first time it is usually a conflict.
   [[nodiscard]] std::string lasting_error() const { return failures_ > 1 ? error_ : ""; }
 
  private:
-  void save(ClusterApi& api, const Json& ca_secret);
+  void save(ClusterApi& api, SecretMaker& maker, const Secrets& secrets);
 
   int failures_ = 0;  // in a row
   std::string error_;

@@ -9,7 +9,6 @@
 #include "node/base/written_text.h"
 #include "operator/control/fields.h"
 #include "operator/plan/access.h"
-#include "operator/plan/certificate_index.h"
 #include "operator/plan/children.h"
 #include "operator/plan/ownership.h"
 
@@ -115,6 +114,13 @@ std::optional<SecretContent> read_secret(const Json& secret) {
   if (content.authorities.empty() || content.pair.certificate.empty()) return std::nullopt;
   if (content.pair.key.empty()) return std::nullopt;
   return content;
+}
+
+plan::CertificateIndex read_index(const SecretContent& ca, const Json* crl) {
+  plan::CertificateIndex index;
+  index.merge(ca.index);
+  if (crl != nullptr) index.merge(data_of(*crl, certificate_index_key));
+  return index;
 }
 
 AuthorityExchange read_exchange(const Json& secret) {
@@ -256,9 +262,7 @@ Result<std::optional<Json>> SecretMaker::make_leaf(const api::Cluster& cluster, 
 Result<std::optional<Json>> SecretMaker::make_crl(const SecretContent& ca, const Json* present) {
   // A signature differs each time, so a checksum shows whether the list has these entries.
   constexpr const char* annotation = "aspen.io/checksum";
-  plan::CertificateIndex index;
-  index.merge(ca.index);
-  const RevokedSerials revoked = index.revoked();
+  const RevokedSerials revoked = read_index(ca, present).revoked();
   const auto checksum_of = [entries = to_text(Json(revoked))](const std::string& list) {
     return to_hex(checksum64(entries + list));
   };

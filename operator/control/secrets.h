@@ -22,6 +22,7 @@
 #include "node/base/error.h"
 #include "operator/api/aspen_cluster.h"
 #include "operator/api/client.h"
+#include "operator/plan/certificate_index.h"
 #include "operator/plan/facts.h"
 #include "operator/port/certificate_authority.h"
 #include "operator/port/node_control.h"
@@ -34,7 +35,7 @@ using Json = nlohmann::json;
 inline constexpr const char* client_label = "aspen.io/client";
 inline constexpr const char* client_selector = "aspen.io/client=true";
 
-// In the CA's Secret: the text of a plan::CertificateIndex.
+// In the Secrets of the revocation list and of the CA: the text of a plan::CertificateIndex.
 inline constexpr const char* certificate_index_key = "clients.json";
 
 enum class SecretKind : std::uint8_t { authority, nodes, clients };
@@ -49,6 +50,8 @@ struct SecretContent {
   std::string index{};      // of the CA's Secret; empty: no AspenClient has a certificate
 };
 [[nodiscard]] std::optional<SecretContent> read_secret(const Json& secret);
+// The index in the revocation list's Secret (which may be null), and what only the CA's copy has.
+[[nodiscard]] plan::CertificateIndex read_index(const SecretContent& ca, const Json* crl);
 
 // What an exchange has left in the Secret of the authority.
 struct AuthorityExchange {
@@ -64,6 +67,8 @@ class SecretMaker {
  public:
   SecretMaker(CertificateAuthority& authority, std::int64_t now)
       : authority_(authority), now_(now) {}
+
+  [[nodiscard]] std::int64_t now() const noexcept { return now_; }
 
   // The Secret as it should be written now; nothing while the present one is good. `present` may be
   // null. The authority of the leaves is given in `ca`. What somebody put into the authority's
@@ -83,7 +88,7 @@ class SecretMaker {
   [[nodiscard]] Result<SecretContent> take_issued(const api::Cluster& cluster, const Json& secret);
   [[nodiscard]] Result<std::optional<Json>> make_leaf(const api::Cluster& cluster, SecretKind kind,
                                                       const SecretContent& ca, const Json* present);
-  // The revocation list of the CA's index, as a patch for its Secret; nothing while that has it.
+  // The revocation list of read_index(), as a patch for its Secret; nothing while that has it.
   [[nodiscard]] Result<std::optional<Json>> make_crl(const SecretContent& ca, const Json* present);
   // What an AspenClient gets. `present`: its own, or null.
   [[nodiscard]] Result<std::optional<Json>> make_client(const api::Client& client,

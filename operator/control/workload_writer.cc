@@ -8,6 +8,7 @@
 #include "operator/control/claims.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
+#include "operator/control/secrets.h"
 #include "operator/plan/network_policy.h"
 #include "operator/plan/pod_design.h"
 #include "operator/plan/volume_change.h"
@@ -221,6 +222,8 @@ void WorkloadWriter::design_pods() {
   // The log files were sized for volumes that the cluster never got.
   const bool unformed = !cluster.status.is("Initialized");
   if (unformed && live != nullptr && size_was_lowered(*live, cluster)) present = {};
+  const Object crl = ports_.api.seen(resources::secrets, plan::crl_secret_name(cluster.name));
+  present.has_revocations = !read_index({}, crl.get()).revoked().empty();
   design_ = plan::design_pods(cluster, ports_.defaults, present);
   ports_.record = {cluster.uid, plan::to_text(design_)};
   if (!unformed) remembered_ = std::move(remembered);

@@ -19,6 +19,9 @@ namespace aspen::plan {
 
 // Their list fits a node's limit for a certificate file, and their entries half of a Secret.
 inline constexpr std::size_t revoked_max = 4000;
+// Without authentication only the list ends an access, so it must never overflow. At this many
+// certificates no new one is issued; renewals can double the number.
+inline constexpr std::size_t full_access_certificates_max = revoked_max / 2;
 
 struct IssuedCertificate {
   std::string serial;
@@ -44,6 +47,7 @@ class CertificateIndex {
                                    const NamespaceFilter& known, std::int64_t now);
 
   [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }
+  [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
   [[nodiscard]] bool is_revoked(const std::string& serial) const;
   // Serial numbers by issuer.
   [[nodiscard]] std::map<std::string, std::vector<std::string>> revoked() const;

@@ -76,11 +76,19 @@ CredentialPlan plan_unlimited(const api::Cluster& cluster, const api::Client& cl
   ASPEN_ASSERT(!cluster.spec.auth || !cluster.spec.auth->enabled);
   CredentialPlan plan;
   api::Client::Status& status = plan.status;
-  status.legacy_access_to = legacy_record(cluster, client, facts);
   const bool granted = client.full_access && owner_consents(cluster, client);
+  // From then on the field decides, so that removing it revokes the access.
+  if (!granted) status.legacy_access_to = legacy_record(cluster, client, facts);
   plan.issue = granted || !status.legacy_access_to.empty();
   // Until its members have answered, a cluster without spec.auth may yet limit the certificate.
   plan.revoke = !plan.issue && (cluster.spec.auth || last_enforced(cluster.status).has_value());
+  if (plan.issue && facts.index_is_full && !facts.signed_by_cluster) {
+    plan.issue = false;
+    status.message =
+        "no certificate is issued: the cluster has too many unexpired ones to revoke another. "
+        "Enable spec.auth on the cluster, or wait until some have expired";
+    return plan;
+  }
   if (plan.issue || (facts.has_secret && !plan.revoke)) status.access = ClientAccess::full;
   if (!plan.issue) {
     status.message = full_access_refusal(client, facts, plan.revoke);

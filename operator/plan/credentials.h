@@ -14,8 +14,9 @@ namespace aspen::plan {
 struct CredentialFacts {
   bool has_secret = false;
   bool signed_by_cluster =
-      false;                // it has this client's unrevoked certificate from the cluster's CA
-  std::string unapplied{};  // why the client's role is not as it should be; empty: it is
+      false;                   // it has this client's unrevoked certificate from the cluster's CA
+  std::string unapplied{};     // why the client's role is not as it should be; empty: it is
+  bool index_is_full = false;  // see full_access_certificates_max
 };
 
 struct CredentialPlan {

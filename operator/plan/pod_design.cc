@@ -95,18 +95,24 @@ void add_scratch(Json& pod) {
   mounts.insert(mounts.begin() + 2, mount);
 }
 
+bool admits_revoked_clients(const Json& pod, const api::Spec& spec, const Present& present) {
+  return present.has_revocations && spec.tls == api::TlsMode::managed && !has_volume(pod, "crl");
+}
+
 }  // namespace
 
 PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,
                       const Present& present) {
   if (auto written = last_design(present)) {
-    const bool stays = renders_same_pods(written->asked, cluster, defaults) ||
-                       skips_release(*written, cluster.spec);
+    const bool suffices = renders_same_pods(written->asked, cluster, defaults) &&
+                          !admits_revoked_clients(written->pod.at("spec"), cluster.spec, present);
+    const bool stays = suffices || skips_release(*written, cluster.spec);
     return stays ? *std::move(written) : draw_pods(cluster, defaults);
   }
   const Json* const pod = look(present.stateful_set, {"spec", "template", "spec"});
   // Made a moment ago, and bare still.
   if (look(pod, {"volumes"}) == nullptr) return draw_pods(cluster, defaults);
+  if (admits_revoked_clients(*pod, cluster.spec, present)) return draw_pods(cluster, defaults);
   Defaults then = defaults_in(*pod, cluster.spec, defaults);
   const bool first = has_volume(*pod, "tmp");
   if (first) then.pod_user = Defaults().pod_user;

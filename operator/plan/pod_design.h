@@ -1,6 +1,6 @@
 // Pods are drawn anew only when somebody asks for something that concerns them. Until then their
 // design stays as it was written, so that a newer operator, or one with other defaults, restarts
-// nobody.
+// nobody. A revocation concerns pods that do not mount the revocation list.
 //
 // The design stands in an annotation of the StatefulSet. Safety: it decides what pods run, so it is
 // read from no object that people with fewer rights may edit, such as the ConfigMap. The first
@@ -20,6 +20,7 @@ inline constexpr const char* design_annotation = "aspen.io/pods";
 struct Present {
   const api::Json* stateful_set = nullptr;  // of this cluster, as the API server has it
   const PodDesign* remembered = nullptr;    // counts only between one StatefulSet and the next
+  bool has_revocations = false;             // the revocation list is not empty
 };
 
 [[nodiscard]] PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,

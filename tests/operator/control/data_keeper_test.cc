@@ -21,10 +21,11 @@ class DataKeeperTest : public testing::Test {
   void passes() {
     for (int i = 0; i < 3; ++i) static_cast<void>(world_.pass());
   }
-  // Two claims and the CA.
+  // Two claims, the CA and its revocation list.
   [[nodiscard]] std::vector<Json> data() const {
     std::vector<Json> objects = world_.kube.all(resources::claims);
-    objects.push_back(world_.kube.get(resources::secrets, {"blue", "c-ca"}));
+    for (const char* name : {"c-ca", "c-crl"})
+      objects.push_back(world_.kube.get(resources::secrets, {"blue", name}));
     return objects;
   }
   [[nodiscard]] std::ptrdiff_t owned() const {
@@ -76,7 +77,7 @@ TEST_F(DataKeeperTest, DataGoesWithTheClusterOnlyOnRequest) {
   EXPECT_EQ(owned(), 0);
   world_.ask_for(1, deletes_);
   passes();
-  EXPECT_EQ(owned(), 3);
+  EXPECT_EQ(owned(), 4);
   EXPECT_EQ(world_.condition("Ready").status, api::Truth::yes);
   world_.kube.forget_calls();
   passes();
@@ -104,12 +105,12 @@ TEST_F(DataKeeperTest, ProtectionLabelsTheDataAndOverridesItsDeletion) {
   spec["deletionProtection"] = true;
   world_.ask_for(1, spec);
   passes();
-  EXPECT_EQ(labelled(), 3);
+  EXPECT_EQ(labelled(), 4);
   EXPECT_EQ(owned(), 0);
   world_.ask_for(1, deletes_);
   passes();
   EXPECT_EQ(labelled(), 0);
-  EXPECT_EQ(owned(), 3);
+  EXPECT_EQ(owned(), 4);
 }
 
 TEST_F(DataKeeperTest, TheCAThatGoesWithAFormerClusterIsNotUsed) {
@@ -120,7 +121,7 @@ TEST_F(DataKeeperTest, TheCAThatGoesWithAFormerClusterIsNotUsed) {
     world_.kube.erase(resources::secrets, {"blue", name});
   world_.ask_for(1);
   passes();
-  EXPECT_EQ(owned(), 3);
+  EXPECT_EQ(owned(), 4);
   EXPECT_TRUE(world_.kube.get(resources::secrets, {"blue", "c-peer-tls"}).is_null());
 }
 

@@ -629,8 +629,9 @@ TEST_F(WorkloadTest, OrphansAreAdoptedWithTheirDataTheirCaAndTheirPods) {
        {&resources::stateful_sets, &resources::claims, &resources::services,
         &resources::config_maps, &resources::secrets, &resources::disruption_budgets}) {
     for (const Json& each : world_.kube.all(*resource)) {
-      const bool kept = resource == &resources::claims || each["metadata"]["name"] == "c-ca";
-      EXPECT_NE(is_owned_by(each, world_.cluster().uid), kept) << each["metadata"]["name"];
+      const std::string name = each["metadata"]["name"];
+      const bool kept = resource == &resources::claims || name == "c-ca" || name == "c-crl";
+      EXPECT_NE(is_owned_by(each, world_.cluster().uid), kept) << name;
     }
   }
   EXPECT_EQ(pods_ended() + claims_deleted() + world_.nodes.changes.size(), 0U);

@@ -70,8 +70,14 @@ def upgrade(world, released):
          lambda: put("old", copy_certificate(world, "running"), "/any").returncode == 0)
     check(status(world, "running")["ready"], status(world, "running"))
     check(world.uids() == pods and not compacts(world, "old"), "the cluster has changed")
+    copy = ["--timeout=1s", *copy_certificate(world, "running")]
+    apply_client(world, "next", cluster="old", fullAccess=True)
+    wait("the new client is ready", lambda: status(world, "next").get("ready"))
     world.objects.delete("aspenclients", SPACE, "running")
-    wait("pods without the list are reported", lambda: "RevocationNotEnforced" in world.events())
+    wait("the pod restarts with the revocation list",
+         lambda: world.uids().get("old-0") not in (None, pods["old-0"]))
+    wait("it serves", lambda: put("old", copy_certificate(world, "next"), "/any").returncode == 0)
+    check(put("old", copy, "/any").returncode != 0, "a member of 0.5.0 admits a deleted client")
 
 
 def create(world):

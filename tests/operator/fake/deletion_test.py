@@ -50,8 +50,8 @@ def live(world):
          lambda: list(world.uids("persistentvolumeclaims")) == [f"data-{NAME}-0"])
     world.operator.kill()
     delete(world)
-    wait("only the CA is left",
-         lambda: not world.uids() and list(world.uids("secrets")) == [f"{NAME}-ca"])
+    wait("only the CA and its revocation list are left",
+         lambda: not world.uids() and set(world.uids("secrets")) == {f"{NAME}-ca", f"{NAME}-crl"})
     world.operator.start()
     apply_again(3)
     warned = {"NoLeader", "MemberNotReady"} & set(world.events())

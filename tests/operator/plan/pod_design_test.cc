@@ -88,6 +88,18 @@ TEST(PodDesignTest, MembersWithTlsReadTheRevocationList) {
   EXPECT_FALSE(reads_list({{"version", "0.6.0"}, {"tls", {{"mode", "Disabled"}}}}));
 }
 
+TEST(EachRelease, GetsTheRevocationListWithItsFirstRevocation) {
+  for (const Json& made : all_releases()) {
+    const api::Cluster cluster = decode(made.at("cluster"));
+    const Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
+    const PodDesign design = design_pods(cluster, newer_operator, {&workload, nullptr, true});
+    EXPECT_EQ(design.config.find("client-tls-crl") != std::string::npos,
+              cluster.spec.tls == api::TlsMode::managed);
+    const Json written = stateful_set(cluster, design);
+    EXPECT_EQ(design_pods(cluster, newer_operator, {&written}), design);
+  }
+}
+
 // Goal: an upgrade of the operator restarts no pod of the release before.
 TEST(EachRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
   for (const Json& made : all_releases()) {
