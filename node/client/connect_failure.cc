@@ -13,13 +13,14 @@ struct Meaning {
 };
 
 // What the network says, whatever is spoken on it.
-constexpr std::array<Meaning, 8> of_the_network{{
+constexpr std::array<Meaning, 9> of_the_network{{
     {"onnection refused", "connection refused: start the node, or correct the endpoint"},
     {"No such file", "no such socket: start the node, or correct the endpoint"},
     {"ermission denied", "permission denied"},
     {"DNS", "cannot resolve the host name"},
     {"imeout", "connection timed out"},
     {"imed out", "connection timed out"},
+    {"FD Shutdown", "connection timed out"},  // gRPC has given up a TCP connect
     {"unreachable", "no route to host"},
     {"No route", "no route to host"},
 }};
@@ -50,6 +51,11 @@ std::string why_unreachable(std::string_view said, Security security, Shown show
     return "this is not a client port, or the server requires TLS (see --cacert)" + or_limit;
   }
   if (const auto known = find(said, of_tls); !known.empty()) return std::string(known);
+  // A server that refuses a certificate does so with an alert, or after the handshake.
+  if (said.find("Handshake read failed") != std::string_view::npos) {
+    return "the server did not complete the TLS handshake: it may be unresponsive, or not use TLS" +
+           or_limit;
+  }
   if (shown == Shown::nothing) {
     return "the server may require a client certificate (see --cert and --key)" + or_limit;
   }

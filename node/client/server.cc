@@ -226,6 +226,7 @@ std::optional<Failure> connect(Server& server, SystemTime by) {
   if (is_connected(server, std::min(by, std::chrono::system_clock::now() + connect_wait_max))) {
     return std::nullopt;
   }
+  server.poller->start();
   const std::string why = "cannot connect: " + why_not_connected(server);
   return Failure{Conclusion::unreachable, why, server.name, Code::ok};
 }

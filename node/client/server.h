@@ -25,6 +25,7 @@
 #include "node/client/connect_failure.h"
 #include "node/client/http_proxy.h"
 #include "node/client/login.h"
+#include "node/client/reconnect_poller.h"
 #include "node/client/transport.h"
 
 namespace aspen::client {
@@ -46,6 +47,8 @@ struct Server {
   std::unique_ptr<etcdserverpb::Auth::Stub> auth;
   std::unique_ptr<aspen::v1::Access::Stub> access;
   std::unique_ptr<aspen::v1::Standby::Stub> standby;
+  // Started by the first failed connection attempt.
+  std::unique_ptr<ReconnectPoller> poller = std::make_unique<ReconnectPoller>();
 };
 
 // All that a client may ask.
