@@ -20,7 +20,7 @@ struct DestinationFlags {
 CLI::Option* add_allow_writes(CLI::App& command, DestinationFlags& flags) {
   return command.add_flag("--allow-writes", flags.allows_writes,
                           "let clients write to the destination's keys before the cutover, "
-                          "although the copy undoes their writes");
+                          "although the copy undoes their writes; required if that is etcd");
 }
 
 client::Outcome<Report> run_import(Parsed& parsed, const DestinationFlags& flags) {

@@ -44,6 +44,7 @@ class Importer {
         fence_here_{options.prefix, options.fence.state, options.fence.token},
         meter_(options.meter),
         moves_(options.fence.state != auth::Fence::State::none && !auth::is_import(options.fence)),
+        refuses_partial_copy_(options.refuses_partial_copy),
         writes_(to, options.fence),
         leases_(from, to, options.prefix),
         revision_(options.copied_revision) {}
@@ -91,6 +92,7 @@ class Importer {
   const auth::Fence fence_here_;
   const Meter meter_;
   const bool moves_;  // the source's clients cannot write from before_cutover() on
+  const bool refuses_partial_copy_;
   WriteBatcher writes_;
   LeaseReplicator leases_;
   std::stop_token lapse_;            // of a lease, since the last pass began
@@ -157,14 +159,23 @@ Importer::Visitor Importer::metered(std::string_view stage, Visitor visit) {
 Outcome<void> Importer::refuse_extra_keys() {
   std::uint64_t own = 0;
   std::string first;
+  std::string missing;
   const auto visit = [&](const auto* there, const auto* here) -> Outcome<void> {
     const bool would_lose = here != nullptr && (there == nullptr || differ(*there, *here));
     if (would_lose && own++ == 0) first = here->key();
+    if (refuses_partial_copy_ && here == nullptr && missing.empty()) missing = there->key();
     return {};
   };
   const auto compared = compare(metered("comparing", visit));
   if (!compared) return tl::unexpected(compared.error());
-  if (own == 0) return {};
+  if (own == 0 && missing.empty()) return {};
+  if (own == 0) {
+    return tl::unexpected(
+        refusal("the destination has some of the source's keys but lacks others, such as " +
+                printable(missing) +
+                ", which its clients may have deleted: use another --prefix, or pass --replace to "
+                "copy them"));
+  }
   return tl::unexpected(
       refusal("the destination has " + std::to_string(own) +
               " keys that the source lacks or has with another value, such as " + printable(first) +

@@ -29,6 +29,9 @@ struct ImportOptions {
   // The fence that the caller holds in the destination, if it does.
   auth::Fence fence{};
   auth::Fence::State source_fence = auth::Fence::State::none;
+  // Makes check_import() with ExtraKeys::refuse also refuse a destination that has only some of the
+  // source's keys: its clients may have deleted the others.
+  bool refuses_partial_copy = false;
 };
 
 // Callbacks run on the importing thread.

@@ -71,6 +71,7 @@ Outcome<std::uint64_t> close_destination(client::Client& from, client::Client& t
                                          ImportOptions options, const auth::Fence& present) {
   const std::uint64_t token = auth::import_token_bits | (new_fencing_token() & UINT32_MAX) | 2;
   const ExtraKeys asked = options.extra_keys;
+  options.refuses_partial_copy = true;  // an unfinished run would have left its fence
   const bool fenced = auth::is_import(present);
   if (fenced) options.extra_keys = ExtraKeys::remove;
   const auto checked = check_import(from, to, options);
@@ -99,8 +100,12 @@ Outcome<ImportResult> migrate(client::Client& from, client::Client& to, ImportOp
                               const ImportControl& control) {
   const auto list = list_fences(to);
   // On the way back the destination is etcd, which has no fences.
-  if (!list && list.error().status == ::grpc::StatusCode::UNIMPLEMENTED)
-    return import_keys(from, to, options, control);
+  if (!list && list.error().status == ::grpc::StatusCode::UNIMPLEMENTED) {
+    return client::refused(
+        std::string("the destination cannot refuse clients' writes, as it is etcd, and the copy "
+                    "would undo them: pass ") +
+        allow_writes_advice);
+  }
   if (!list && list.error().status == ::grpc::StatusCode::PERMISSION_DENIED) {
     return client::refused(
         std::string("only the role root can make the destination refuse clients' writes: log in "

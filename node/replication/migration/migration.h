@@ -2,7 +2,7 @@
 // read-only for clients (node/auth/fences.h), because the import would undo their writes.
 //
 // The fence outlives a failed or killed run, and the next run takes it over. A destination that is
-// etcd has no fences. Thread: one; blocks.
+// etcd has no fences, and is refused. Thread: one; blocks.
 #pragma once
 
 #include <string>

@@ -82,11 +82,25 @@ def own_keys_stay_unless_told(etcd, aspen):
     equal(etcd, aspen)
 
 
+def a_second_run_brings_back_no_deleted_key(etcd, aspen):
+    ask(aspen.endpoints(), "del", "app/new")
+    before = content(aspen)
+    for scope in ((), ("--prefix", "app/")):
+        told(import_etcd(etcd, aspen, *scope), 1, "app/new", "--replace")
+    expect(content(aspen), before, "after a refusal")
+    expect(ask(aspen.endpoints(), "prefix", "list")["fences"], [], "fences")
+    must(import_etcd(etcd, aspen, "--replace"))
+    equal(etcd, aspen)
+
+
 def the_way_back(etcd, aspen):
     for key in ("back/1", "back/2"):
         ask(aspen.endpoints(), "put", key, "x")
-    done = run(etcd.endpoints(), "import", "etcd", "--from", aspen.endpoints(), "--prefix", "back/")
-    expect(done.returncode, 0, done.stderr)
+    for refused in (import_etcd(aspen, etcd, "--prefix", "back/", "--replace"),
+                    run(aspen.endpoints(), "mirror", "--to", etcd.endpoints())):
+        told(refused, 1, "cannot refuse clients' writes", "--allow-writes")
+    expect(content(etcd, "back/"), [], "after a refusal")
+    must(import_etcd(aspen, etcd, "--prefix", "back/", "--allow-writes"))
     expect(equal(aspen, etcd, "back/"), 2, "keys")
 
 
@@ -94,7 +108,7 @@ def a_mirror(etcd, aspen):
     """What changes here changes there, until it is interrupted."""
     ask(aspen.endpoints(), "put", "mirror/1", "x")
     with Running(aspen.endpoints(), "mirror", "--to", etcd.endpoints(), "--prefix",
-                 "mirror/") as mirror:
+                 "mirror/", "--allow-writes") as mirror:
         mirror.wait_for(lambda _: len(content(etcd, "mirror/")) == 1, "the first copy")
         ask(aspen.endpoints(), "put", "mirror/2", "y")
         mirror.wait_for(lambda _: len(content(etcd, "mirror/")) == 2, "the change")
@@ -360,7 +374,8 @@ def main():
     with EtcdCluster(1) as etcd, Cluster() as aspen:
         for cluster in (etcd, aspen):
             cluster.bootstrap()
-        run_cases((all_is_copied, own_keys_stay_unless_told, the_way_back, a_mirror,
+        run_cases((all_is_copied, own_keys_stay_unless_told,
+                   a_second_run_brings_back_no_deleted_key, the_way_back, a_mirror,
                    a_move_under_writes, a_cluster_is_not_copied_onto_itself,
                    an_import_that_slept_copies_what_ended_meanwhile,
                    an_etcd_that_asks_for_certificates, an_interruption_lets_the_etcd_alone,
