@@ -133,12 +133,18 @@ bool is_etcd_safeguard(std::string_view key) {
                                          "peer-skip-client-san-verification",
                                          "cipher-suites",
                                          "host-whitelist",
+                                         "client-cert-allowed-hostname",
+                                         "peer-cert-allowed-cn",
+                                         "peer-cert-allowed-hostname",
                                          "auth-token"};
   return find_flag(key) != nullptr && (is_safeguard(key) || std::ranges::count(others, key) > 0);
 }
 
 // The flag that the words of an unknown key ask for; empty if they name no protection.
 std::string flag_asked_for(const std::string& key) {
+  for (const auto& [flag, own] : protections) {
+    if (flag == key) return std::string(own);
+  }
   const auto has = [words = "-" + key + "-"](std::initializer_list<std::string> any) {
     return std::ranges::any_of(any, [&words](const std::string& word) {
       const std::string begun = "-" + word;
@@ -153,6 +159,53 @@ std::string flag_asked_for(const std::string& key) {
   if (has({"tls", "ssl"}) && has({"key"})) return tls + "key";
   if (has({"tls", "ssl", "https", "cert", "certificate", "tlscert"})) return tls + "cert";
   return has({"config", "configuration", "conf", "cfg"}) ? "config" : "";
+}
+
+// The names of the ASPEN_* variables that are switched on, and may be meant for a node.
+std::vector<std::string> variables_for_node(const std::vector<std::string>& environment) {
+  std::vector<std::string> names;
+  for (const std::string& variable : environment) {
+    const std::string name = variable.substr(0, variable.find('='));
+    if (!name.starts_with(node_program.variable_prefix) || is_no_setting(name)) continue;
+    if (name == variable || is_switched_off(variable.substr(name.size() + 1))) continue;
+    if (!is_for_another_program(flag_of_variable(name))) names.push_back(name);
+  }
+  return names;
+}
+
+// aspen-node's security settings that aspen-etcd takes only from these flags of etcd.
+constexpr std::pair<std::string_view, std::string_view> set_by_etcd_flags[] = {
+    {"client-tls-cert", "cert-file"},
+    {"client-tls-key", "key-file"},
+    {"client-tls-ca", "trusted-ca-file"},
+    {"client-tls-crl", "client-crl-file"},
+    {"peer-tls-cert", "peer-cert-file"},
+    {"peer-tls-key", "peer-key-file"},
+    {"peer-tls-ca", "peer-trusted-ca-file"},
+    {"peer-tls-crl", "peer-crl-file"},
+    {"auth-token-ttl", "auth-token-ttl"},
+    {"bcrypt-cost", "bcrypt-cost"},
+    {"config", "config-file"}};
+
+std::string_view etcd_flag_setting(std::string_view key) {
+  for (const auto& [own, flag] : set_by_etcd_flags) {
+    if (own == key) return flag;
+  }
+  return {};
+}
+
+// The flag of etcd that aspen-etcd would need in place of the variable for `key`; empty: none.
+std::string_view etcd_flag_missed(const std::string& key, const platform::Settings& settings,
+                                  const IsEtcdFlagSet& is_set) {
+  if (settings.is_flag(key)) return etcd_flag_setting(key);
+  const std::string asked = flag_asked_for(key);
+  if (asked.empty() && !is_etcd_safeguard(key)) return {};
+  const Flag* const same = find_flag(key);
+  const bool honoured = same != nullptr && same->treatment == Treatment::honoured;
+  const std::string_view flag = honoured ? same->name : etcd_flag_setting(asked);
+  // A start script may pass a variable of its own on to the flag.
+  const bool is_met = flag.empty() || is_set(flag) || (!honoured && !settings[asked].empty());
+  return is_met ? std::string_view() : flag;
 }
 
 }  // namespace
@@ -224,12 +277,9 @@ std::optional<std::string> mistyped_safeguard(const std::vector<std::string>& en
 
 std::optional<std::string> misnamed_safeguard(const std::vector<std::string>& environment,
                                               const platform::Settings& settings) {
-  for (const std::string& variable : environment) {
-    const std::string name = variable.substr(0, variable.find('='));
-    if (!name.starts_with(node_program.variable_prefix) || is_no_setting(name)) continue;
-    if (name == variable || is_switched_off(variable.substr(name.size() + 1))) continue;
+  for (const std::string& name : variables_for_node(environment)) {
     const std::string key = flag_of_variable(name);
-    if (settings.is_flag(key) || is_for_another_program(key)) continue;
+    if (settings.is_flag(key)) continue;
     const std::string asked = flag_asked_for(key);
     // A start script may pass a variable of its own on to the flag.
     const bool is_met = asked.empty() || !settings[asked].empty();
@@ -238,6 +288,21 @@ std::optional<std::string> misnamed_safeguard(const std::vector<std::string>& en
     return ("unknown environment variable " + name)
         .append(": ")
         .append(advice.empty() ? "unset it, and use --" + asked + " (see --help)" : advice);
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> safeguard_ignored_by_etcd(const std::vector<std::string>& environment,
+                                                     const platform::Settings& settings,
+                                                     const IsEtcdFlagSet& is_set) {
+  for (const std::string& name : variables_for_node(environment)) {
+    const std::string_view flag = etcd_flag_missed(flag_of_variable(name), settings, is_set);
+    if (flag.empty()) continue;
+    std::string variable = std::string(etcd_prefix) + upper_case(flag);
+    std::ranges::replace(variable, '-', '_');
+    return (name + " has no effect in aspen-etcd: unset it, and use --")
+        .append(flag)
+        .append(" or " + variable);
   }
   return std::nullopt;
 }

@@ -2,6 +2,7 @@
 // meaning of the value. A variable that was meant to protect the node is refused.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,6 +37,12 @@ using platform::GivenValues;
 // revocation list or a configuration file that `settings` lack. The advice is for aspen-node.
 [[nodiscard]] std::optional<std::string> misnamed_safeguard(
     const std::vector<std::string>& environment, const platform::Settings& settings);
+
+// The same for aspen-etcd, which also takes TLS and some other settings only from etcd's flags.
+using IsEtcdFlagSet = std::function<bool(std::string_view flag)>;
+[[nodiscard]] std::optional<std::string> safeguard_ignored_by_etcd(
+    const std::vector<std::string>& environment, const platform::Settings& settings,
+    const IsEtcdFlagSet& is_set);
 
 // The refusal of a security flag with an empty value, which an unset shell variable gives.
 // Precondition: `settings` have read only the command line.

@@ -365,6 +365,7 @@ tl::expected<Flags, std::string> read_flags(const std::vector<std::string>& argu
       return tl::unexpected("--config-file " + path + ": " + *wrong);
     }
     if (Problem wrong = dropped_protection(replaced, flags)) return tl::unexpected(*wrong);
+    flags.given["config-file"] = {path, "--config-file"};
   }
   if (Problem wrong = apply_treatments(flags)) return tl::unexpected(*wrong);
   return flags;

@@ -53,18 +53,6 @@ bool is_local_url(const Url& url) {
   return url.unix_socket() || !is_beyond_loopback(url.place);
 }
 
-// etcd's flags and URLs decide about TLS, also where they are empty.
-Refusal refuse_tls_variables(const std::vector<std::string>& environment) {
-  config::Settings given(config::node_program);
-  static_cast<void>(given.read_environment(environment));
-  for (const char* key : {"client-tls-cert", "client-tls-key", "client-tls-ca", "client-tls-crl",
-                          "peer-tls-cert", "peer-tls-key", "peer-tls-ca", "peer-tls-crl"}) {
-    if (!given[key].empty())
-      return given.refuse(key, "configure TLS with etcd's flags (see --help)");
-  }
-  return std::nullopt;
-}
-
 class Translation {
  public:
   explicit Translation(const Flags& flags) : flags_(flags) { out_.notes = flags.notes; }
@@ -85,7 +73,10 @@ class Translation {
       out_.notes.push_back(std::move(warning));
     }
     if (Refusal wrong = config::mistyped_safeguard(environment)) return tl::unexpected(*wrong);
-    if (Refusal wrong = refuse_tls_variables(environment)) return tl::unexpected(*wrong);
+    const auto is_set = [this](std::string_view flag) { return flags_.is_set(flag); };
+    if (Refusal wrong = config::safeguard_ignored_by_etcd(environment, settings_, is_set)) {
+      return tl::unexpected(*wrong);
+    }
     auto checked = config::config_of(settings_);
     if (!checked) return tl::unexpected(checked.error());
     out_.node = std::move(*checked);

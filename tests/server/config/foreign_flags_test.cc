@@ -122,6 +122,14 @@ TEST(ForeignFlags, AVariableOfAStartScriptIsAcceptedIfTheNodeHasThatSetting) {
                   .config);
 }
 
+TEST(ForeignFlags, ACertificateOfTheNodeDoesNotMeetAVariableThatRestrictsClients) {
+  for (const std::string name : {"ASPEN_CLIENT_CERT_AUTH", "ASPEN_CLIENT_CERT_ALLOWED_HOSTNAME"}) {
+    const CommandLine line =
+        parse_command_line({"--client-tls-cert=a", "--client-tls-key=b"}, {name + "=true"});
+    EXPECT_TRUE(!line.config && mentions(line.text, name)) << line.text;
+  }
+}
+
 TEST(ForeignFlags, VariablesOfOtherProgramsAreNotRefused) {
   for (const std::string name :
        {"ASPEN_BACKUP_KEY_FILE", "ASPEN_LOCK_KEY", "ASPEN_ENDPOINTS", "ASPEN_FROM_PASSWORD",

@@ -184,6 +184,38 @@ TEST(EtcdSettings, ASecurityVariableOfAspenHasItsEffectOrIsRefused) {
   EXPECT_EQ(read({}, {"ASPEN_PEER_SECRET_FILE=s"}).value().node.peer_secret_file, "s");
 }
 
+TEST(EtcdSettings, AMisnamedSecurityVariableIsRefusedWithTheNameThatWorks) {
+  const Words tls{"--listen-client-urls=https://localhost:1", "--cert-file=c", "--key-file=k"};
+  const std::pair<std::string, std::string> wrong[] = {
+      {"ASPEN_TRUSTED_CA_FILE", "--trusted-ca-file or ETCD_TRUSTED_CA_FILE"},
+      {"ASPEN_CLIENT_CERT_AUTH", "ETCD_CLIENT_CERT_AUTH"},
+      {"ASPEN_PEER_CERT_ALLOWED_CN", "ETCD_PEER_CERT_ALLOWED_CN"},
+      {"ASPEN_TLS_MIN_VERSION", "ETCD_TLS_MIN_VERSION"},
+      {"ASPEN_CIPHER_SUITES", "ETCD_CIPHER_SUITES"},
+      {"ASPEN_AUTH_TOKEN", "ETCD_AUTH_TOKEN"},
+      {"ASPEN_AUTH_TOKEN_TTL", "ETCD_AUTH_TOKEN_TTL"},
+      {"ASPEN_CLIENT_CA", "ETCD_TRUSTED_CA_FILE"},
+      {"ASPEN_PEER_TLS_CRL", "ETCD_PEER_CRL_FILE"},
+      {"ASPEN_CONFIG", "ETCD_CONFIG_FILE"},
+      {"ASPEN_CONFIG_FILE", "ETCD_CONFIG_FILE"}};
+  for (const auto& [name, advice] : wrong) {
+    const std::string error = error_of(tls, {name + "=hunter2"});
+    EXPECT_TRUE(error.starts_with(name) && error.ends_with(advice)) << error;
+    EXPECT_EQ(error.find("hunter2"), std::string::npos);
+    EXPECT_EQ(error_of(tls, {name + "="}), "accepted");
+  }
+  // A start script passes these on to flags.
+  EXPECT_EQ(error_of(tls, {"ASPEN_CERT_FILE=c", "ASPEN_CERT_DIR=d"}), "accepted");
+}
+
+TEST(EtcdSettings, VariablesOfImagesServicesAndOtherProgramsAreAccepted) {
+  EXPECT_EQ(error_of({}, {"ASPEN_LISTEN_HOST=*", "ASPEN_TLS_SERVICE_HOST=10.0.0.1",
+                          "ASPEN_CA_PORT=tcp://h:443", "ASPEN_CLIENT_SERVICE_PORT_TLS=1",
+                          "ASPEN_CONFIG_PORT_80_TCP_ADDR=h", "ASPEN_BACKUP_KEY_FILE=k",
+                          "ASPEN_ENDPOINTS=h:1", "ASPEN_CLIENT_CERT_AUTH=false"}),
+            "accepted");
+}
+
 TEST(EtcdSettings, EachFlagThatIsNotHonouredIsLoggedOrRefused) {
   for (const config::Flag& flag : config::all_flags()) {
     if (flag.treatment == config::Treatment::honoured) continue;
