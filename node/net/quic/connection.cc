@@ -169,6 +169,9 @@ void Connection::on_alarm() {
 void Connection::settle() {
   if (engine_ == nullptr) return;
   if (phase_ == Phase::shaking && engine_->open()) on_shaken();
+  if (phase_ == Phase::open) {
+    if (const auto ending = engine_->end_if_revoked(transport_.credentials())) return end(*ending);
+  }
   flush();
   if (over()) return;
   drop_done_channels();

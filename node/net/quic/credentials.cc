@@ -42,6 +42,15 @@ tl::unexpected<Refused> refuse(const Error& error, std::uint8_t alert = alert_ba
   return tl::unexpected(Refused{error, alert});
 }
 
+// In DER, the other side's own certificate or key first.
+std::vector<std::string_view> presented_in(gnutls_session_t session) {
+  unsigned int count = 0;
+  const gnutls_datum_t* chain = ::gnutls_certificate_get_peers(session, &count);
+  std::vector<std::string_view> ders;
+  for (unsigned int i = 0; chain != nullptr && i < count; ++i) ders.push_back(view(chain[i]));
+  return ders;
+}
+
 tl::expected<Shown, Refused> judge_key(std::string_view der,
                                        const std::optional<PublicKey>& expected) {
   const Result<PublicKey> key = public_key_of_der(der);
@@ -121,24 +130,25 @@ SessionPtr Credentials::make_session(Role role) const {
 
 tl::expected<Shown, Refused> Credentials::judge(gnutls_session_t session,
                                                 const Expected& expected) const {
-  unsigned int count = 0;
-  const gnutls_datum_t* chain = ::gnutls_certificate_get_peers(session, &count);
-  if (chain == nullptr || count == 0) {
+  const std::vector<std::string_view> ders = presented_in(session);
+  if (ders.empty()) {
     return refuse({Code::unauthenticated, "quic: peer rejected: it sent no key or certificate"});
   }
-  if (check_ == nullptr) return judge_key(view(chain[0]), expected.key);
+  if (check_ == nullptr) return judge_key(ders[0], expected.key);
   if (expected.key.has_value()) {
     return refuse(
         {Code::unauthenticated, "quic: the address names a key, but this node uses certificates"});
   }
-  std::vector<std::string_view> ders;
-  for (unsigned int i = 0; i < count; ++i) ders.push_back(view(chain[i]));
   using ShownBy = tls::ChainCheck::ShownBy;
   Result<tls::CertificatePtr> certificate =
       check_->judge(ders, expected.own == Role::accepts ? ShownBy::client : ShownBy::server);
   if (certificate) return Shown(std::move(*certificate));
   const Error& why = certificate.error();
   return refuse(why, tls::alert_for(static_cast<long>(why.detail)));
+}
+
+bool Credentials::revokes(gnutls_session_t session) const {
+  return check_ != nullptr && check_->revokes(presented_in(session));
 }
 
 std::unique_ptr<StreamIdentity> make_identity(const Shown& shown, std::string binding) {

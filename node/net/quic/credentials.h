@@ -52,6 +52,8 @@ class Credentials {
   // The other side's part of a handshake, as far as TLS has read it.
   [[nodiscard]] tl::expected<Shown, Refused> judge(gnutls_session_t session,
                                                    const Expected& expected) const;
+  // Whether these refuse the other side of a session that earlier credentials have judged.
+  [[nodiscard]] bool revokes(gnutls_session_t session) const;
 
  private:
   Credentials();

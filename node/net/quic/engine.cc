@@ -267,6 +267,16 @@ int Engine::judge_peer() {
   return GNUTLS_E_CERTIFICATE_ERROR;
 }
 
+std::optional<Ending> Engine::end_if_revoked(const std::shared_ptr<const Credentials>& current) {
+  ASPEN_ASSERT(shaken_);
+  if (current == checked_by_) return std::nullopt;
+  checked_by_ = current;
+  if (!current->revokes(session_.get())) return std::nullopt;
+  constexpr long revoked = X509_V_ERR_CERT_REVOKED;
+  refused_ = Refused{tls::chain_error(revoked), tls::alert_for(revoked)};
+  return refused_handshake();
+}
+
 // ---- datagrams and time
 
 // A batch of datagrams shares one reading of the clock, which may be older than this engine or than

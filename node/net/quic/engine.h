@@ -86,6 +86,9 @@ class Engine {
                                               const ngtcp2_path& path, Instant now);
   [[nodiscard]] Instant expiry() const noexcept;
   [[nodiscard]] std::optional<Ending> on_time(Instant now);
+  // Precondition: open. Ends it if `current` are new to it, and revoke the other side.
+  [[nodiscard]] std::optional<Ending> end_if_revoked(
+      const std::shared_ptr<const Credentials>& current);
 
   // Of one stream, for the next datagram.
   struct Offer {
@@ -131,6 +134,7 @@ class Engine {
 
   EngineOwner& owner_;
   const std::shared_ptr<const Credentials> credentials_;
+  std::shared_ptr<const Credentials> checked_by_ = credentials_;  // last, for a revocation
   const Digest& reset_secret_;
   const Role role_;
   std::optional<PublicKey> expected_;

@@ -96,18 +96,22 @@ Result<void> QuicTransport::refresh() {
   std::shared_ptr<const Certificates> current = parts_.certificates->current();
   ASPEN_ASSERT(current != nullptr);
   if (current == made_of_) return {};
-  Result<std::shared_ptr<const Credentials>> made = Credentials::of_certificates(*current);
+  made_of_ = std::move(current);  // unusable ones are tried once
+  Result<std::shared_ptr<const Credentials>> made = Credentials::of_certificates(*made_of_);
   if (!made) return tl::unexpected(made.error());
   credentials_ = std::move(*made);
-  made_of_ = std::move(current);
   return {};
 }
 
-Engine::Parts QuicTransport::parts_for(Connection& connection) {
+const std::shared_ptr<const Credentials>& QuicTransport::credentials() {
   // Certificates that cannot be used leave the last ones that could.
   ASPEN_MAYBE(refresh().has_value());
   ASPEN_ASSERT(credentials_ != nullptr);
-  return {connection, credentials_, reset_secret_, options_, tcp::EventLoop::now()};
+  return credentials_;
+}
+
+Engine::Parts QuicTransport::parts_for(Connection& connection) {
+  return {connection, credentials(), reset_secret_, options_, tcp::EventLoop::now()};
 }
 
 void QuicTransport::bury(Connection& connection) {

@@ -58,6 +58,8 @@ class QuicTransport final : public Transport, private tcp::Source {
   [[nodiscard]] Outbox& outbox() noexcept { return outbox_; }
   [[nodiscard]] const Digest& reset_secret() const noexcept { return reset_secret_; }
   [[nodiscard]] const Digest& address_secret() const noexcept { return address_secret_; }
+  // As they are now, after any renewal.
+  [[nodiscard]] const std::shared_ptr<const Credentials>& credentials();
   [[nodiscard]] Engine::Parts parts_for(Connection& connection);
   // Whether many handshakes of callers are under way.
   [[nodiscard]] bool address_proof_needed() const noexcept;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/net/tls/policy.h"
 #include "node/net/tls/tls_context.h"
 
 namespace aspen::net::tls {
@@ -43,6 +44,15 @@ Result<CertificatePtr> ChainCheck::judge(std::span<const std::string_view> chain
   ::ERR_clear_error();
   if (good) return std::move(shown[0]);
   return tl::unexpected(chain_error(why == X509_V_OK ? X509_V_ERR_UNSPECIFIED : why));
+}
+
+bool ChainCheck::revokes(std::span<const std::string_view> chain) const {
+  Chain shown;
+  for (const std::string_view der : chain) {
+    shown.push_back(decode_der<CertificatePtr, &::d2i_X509>(der));
+    if (shown.back() == nullptr) return true;
+  }
+  return tls::revokes(context_.get(), shown);
 }
 
 std::uint8_t alert_for(long verify_result) noexcept {

@@ -27,6 +27,8 @@ class ChainCheck {
   // (detail: X509_V_ERR_*).
   [[nodiscard]] Result<CertificatePtr> judge(std::span<const std::string_view> chain,
                                              ShownBy by) const;
+  // Whether the revocation lists refuse a chain that an earlier check has accepted.
+  [[nodiscard]] bool revokes(std::span<const std::string_view> chain) const;
 
  private:
   explicit ChainCheck(SslContextPtr context) : context_(std::move(context)) {}

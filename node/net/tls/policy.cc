@@ -250,6 +250,13 @@ bool revokes(const SSL_CTX* context, const SSL* connection) {
                      ::SSL_get_peer_cert_chain(connection));
 }
 
+bool revokes(const SSL_CTX* context, const Chain& presented) {
+  const StackPtr chain(sk_X509_new_null());
+  ASPEN_ASSERT(chain != nullptr);
+  for (const CertificatePtr& one : presented) sk_X509_push(chain.get(), one.get());
+  return has_revoked(::SSL_CTX_get_cert_store(context), chain.get(), chain.get());
+}
+
 bool verifies_peers(const SSL_CTX* context) {
   const PeerRules* rules = rules_of(::SSL_CTX_get_cert_store(context));
   return rules == nullptr || !rules->policy.unverified;

@@ -36,6 +36,8 @@ namespace aspen::net::tls {
 // Whether the context's lists would refuse the handshake of this connection, which an earlier
 // context may have verified.
 [[nodiscard]] bool revokes(const SSL_CTX* context, const SSL* connection);
+// The same for the chain that the other side of a connection has presented.
+[[nodiscard]] bool revokes(const SSL_CTX* context, const Chain& presented);
 
 // False if the context accepts any certificate, whose names then prove nothing.
 [[nodiscard]] bool verifies_peers(const SSL_CTX* context);

@@ -200,6 +200,15 @@ void TlsStream::judge(int result) {
   says_farewell_ = true;
 }
 
+void TlsStream::end_if_revoked() {
+  if (state_ != State::open) return;
+  ASPEN_MAYBE(transport_.refresh().has_value());
+  const std::uint64_t current = transport_.contexts_made_;
+  if (std::exchange(checked_context_, current) == current) return;
+  if (revokes(transport_.context_.get(), ssl_.get()))
+    break_off(chain_error(X509_V_ERR_CERT_REVOKED));
+}
+
 void TlsStream::break_off(const Error& error) {
   ASPEN_ASSERT(state_ != State::broken);
   ASPEN_ASSERT(error.code != Code::ok);
@@ -209,6 +218,7 @@ void TlsStream::break_off(const Error& error) {
 
 Result<std::size_t> TlsStream::read(std::span<char> space) {
   ASPEN_ASSERT(!space.empty());
+  end_if_revoked();
   if (state_ == State::broken) return tl::unexpected(error_);
   if (state_ == State::shaking) return std::size_t{0};
   std::size_t filled = 0;
@@ -260,6 +270,7 @@ bool TlsStream::encrypt(Parts& parts, std::size_t& taken) {
 }
 
 Result<std::size_t> TlsStream::write(std::span<const std::string_view> offered) {
+  end_if_revoked();
   if (state_ == State::broken) return tl::unexpected(error_);
   if (state_ == State::shaking) return std::size_t{0};
   Parts parts(offered);

@@ -72,6 +72,7 @@ class TlsStream final : public Stream, public StreamSink {
   void shake_hands();
   void on_shaken();
   void judge(int result);
+  void end_if_revoked();
   void break_off(const Error& error);
   [[nodiscard]] bool encrypt(Parts& parts, std::size_t& taken);
   void renew_key();
@@ -85,8 +86,9 @@ class TlsStream final : public Stream, public StreamSink {
   std::optional<CertifiedIdentity> identity_;
   std::string pending_;  // encrypted, not taken yet by the stream below
   std::uint64_t records_ = 0;
-  bool says_farewell_ = false;  // the other side is told why, and should be able to read it
-  Error below_error_;           // of a read
+  std::uint64_t checked_context_ = 0;  // the last one whose revocation lists were checked
+  bool says_farewell_ = false;         // the other side is told why, and should be able to read it
+  Error below_error_;                  // of a read
   Error write_error_;
   Error error_;  // of `broken`
 };

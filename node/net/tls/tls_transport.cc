@@ -75,10 +75,11 @@ Result<void> TlsTransport::refresh() {
   std::shared_ptr<const Certificates> current = source_.current();
   ASPEN_ASSERT(current != nullptr);
   if (current == made_of_) return {};
-  Result<SslContextPtr> made = make_link_context(*current);
+  made_of_ = std::move(current);  // unusable ones are tried once
+  Result<SslContextPtr> made = make_link_context(*made_of_);
   if (!made) return tl::unexpected(made.error());
   context_ = std::move(*made);
-  made_of_ = std::move(current);
+  ++contexts_made_;
   return {};
 }
 

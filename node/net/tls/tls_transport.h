@@ -1,5 +1,6 @@
 // Mutual TLS 1.3 over another transport, such as TCP, and served by its poller. Each connection is
-// made with the certificates that are current when it begins; a renewal cuts none.
+// made with the certificates that are current when it begins; a renewal cuts only those whose
+// other side it revokes, at their next read or write.
 //
 // What is checked where. Here: the other side has a certificate, it is good now, and a CA of the
 // bundle issued it for its role; the protocol name. Above, by cluster/handshake, which alone knows
@@ -68,6 +69,7 @@ class TlsTransport final : public Transport {
   TlsOptions options_;
   std::shared_ptr<const Certificates> made_of_;
   SslContextPtr context_;
+  std::uint64_t contexts_made_ = 0;
   std::list<Farewell> farewells_;
 };
 

@@ -9,6 +9,7 @@ import ssl
 import tempfile
 import time
 import unittest
+from unittest import mock
 
 from members import READY, MembersTest, coded, initial_cluster, wait_until
 from certificates import openssl, raw_signature, url_base64
@@ -118,6 +119,12 @@ def mutual_tls():
     return [*server_tls(), "--trusted-ca-file", path("ca.crt"), "--client-cert-auth"]
 
 
+def peer_tls(name):
+    return ["--peer-cert-file", path(name + ".crt"), "--peer-key-file", path(name + ".key"),
+            "--peer-trusted-ca-file", path("ca.crt"), "--peer-client-cert-auth",
+            "--peer-crl-file", path("peer.crl")]
+
+
 def setUpModule():
     os.chdir(unittest.enterModuleContext(tempfile.TemporaryDirectory()))
     for name in ("ca", "server", "a", "b", "c", "d"):
@@ -200,9 +207,7 @@ class Tls(SecurityTest):
 
     def test_a_peer_certificate_is_neither_revoked_nor_of_another_name(self):
         def flags(name):
-            return ["--peer-cert-file", path(name + ".crt"), "--peer-key-file", path(name + ".key"),
-                    "--peer-trusted-ca-file", path("ca.crt"), "--peer-client-cert-auth",
-                    "--peer-crl-file", path("peer.crl"), "--peer-cert-allowed-cn=a,b,c,server"]
+            return [*peer_tls(name), "--peer-cert-allowed-cn=a,b,c,server"]
         revoke("peer.crl", "server")
         first, _, third = self.start(flags("a"), flags("b"), flags("c"), peer="https")
         for name, why in (("server", "is revoked"), ("d", "has no allowed common name")):
@@ -214,6 +219,19 @@ class Tls(SecurityTest):
         third.kill()
         third.start_ready(*flags("c"))
         self.assertEqual(third.get("d"), "v")
+
+    def test_a_revocation_closes_the_links_of_that_peer_alone(self):
+        for transport in ("tcp", "quic"):
+            revoke("peer.crl", "server")
+            with mock.patch.dict(os.environ, ASPEN_PEER_TRANSPORT=transport):
+                first, second, third = self.start(*map(peer_tls, "abc"), peer="https")
+            third.put("k", "before")
+            revoke("peer.crl", "c")
+            for member in (first, second):
+                member.wait_log("is revoked")
+            wait_until(lambda: refusal(first, value="after") is None, "a write without the third")
+            self.assertEqual(second.get("k"), "after")
+            self.assertIsInstance(call(third, "kv/range", key=coded("k")), str)
 
     def test_auto_tls_keeps_its_certificate(self):
         flags = ["--auto-tls", "--peer-auto-tls"]
