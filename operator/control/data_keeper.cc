@@ -46,6 +46,23 @@ StepResult<> keep_object(ClusterApi& api, const api::Cluster& cluster, const Api
   return Obstacle::of(resource, name, written.error());
 }
 
+// The API server knows Services from its start, and AspenClusters only some time later.
+StepResult<> label_service(ClusterApi& api, const api::Cluster& cluster) {
+  const std::string name = cluster.name + "-peer";
+  const Object service = api.seen(resources::services, name);
+  if (service == nullptr || !is_controlled_by(*service, cluster.uid)) return {};
+  const bool protects = cluster.spec.deletion_protection;
+  const bool labelled =
+      text_field(*service, {"metadata", "labels", plan::protected_label}) == "true";
+  if (labelled == protects) return {};
+  Patch patch;
+  patch.body["metadata"]["labels"][plan::protected_label] = protects ? Json("true") : Json();
+  only_as_seen(patch.body, text_field(*service, {"metadata", "uid"}), version_of(*service));
+  const ApiResult<Json> written = api.patch(resources::services, name, patch);
+  if (written || written.error().kind == ApiErrorKind::not_found) return {};
+  return Obstacle::of(resources::services, name, written.error());
+}
+
 // Not a probe, and not one that goes with a former cluster of this name, as that cluster asked.
 bool is_members_claim(const Json& claim, const api::Cluster& cluster) {
   const std::string name = text_field(claim, {"metadata", "name"});
@@ -76,7 +93,9 @@ bool is_kept_for(const Json& object, const api::Cluster& cluster) {
 // Safety: every object is tried, whatever became of the others.
 StepResult<> keep_data(ClusterApi& api, const api::Cluster& cluster) {
   ASPEN_ASSERT(!cluster.uid.empty());
-  StepResult<> all = keep_certificate(api, cluster);
+  // First, because the deletion of the namespace may follow the end of the protection at once.
+  StepResult<> all = label_service(api, cluster);
+  if (StepResult<> kept = keep_certificate(api, cluster); all) all = std::move(kept);
   const auto keep = [&](const ApiResource& resource, const Json& object) {
     StepResult<> kept = keep_object(api, cluster, resource, object);
     if (all) all = std::move(kept);

@@ -8,8 +8,8 @@
 
 namespace aspen::plan {
 
-// On the claims and the CA of a cluster with spec.deletionProtection. The chart's admission policy
-// selects by it.
+// On the claims, the CA and the peer Service of a cluster with spec.deletionProtection. The chart's
+// admission policies select by it.
 inline constexpr const char* protected_label = "aspen.io/protected";
 // On data claims: the bootstrap_request() that their data began with.
 inline constexpr const char* origin_annotation = "aspen.io/bootstrap";

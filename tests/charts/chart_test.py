@@ -155,15 +155,16 @@ class Rendering(unittest.TestCase):
         rules = [rule for policy in policies
                  for rule in policy["spec"]["matchConstraints"]["resourceRules"]]
         self.assertEqual([rule["resources"] for rule in rules],
-                         [["aspenclusters"], ["namespaces"], ["persistentvolumeclaims", "secrets"]])
-        self.assertEqual([rule["operations"] for rule in rules], [["DELETE"]] * 3)
+                         [["aspenclusters"], ["namespaces"], ["namespaces"],
+                          ["persistentvolumeclaims", "secrets"]])
+        self.assertEqual([rule["operations"] for rule in rules], [["DELETE"]] * 4)
         for words in (["--set", "crds.enabled=false"], ["--kube-version", "1.29.4"]):
             self.assertFalse(kinds(render(*words), "ValidatingAdmissionPolicy"), words)
 
     def test_argo_cd_and_flux_never_prune_what_helm_keeps(self):
         kept = [document["metadata"]["annotations"] for document in render()
                 if "helm.sh/resource-policy" in document["metadata"].get("annotations", {})]
-        self.assertEqual(len(kept), 9)
+        self.assertEqual(len(kept), 11)
         for annotations in kept:
             self.assertEqual(annotations["argocd.argoproj.io/sync-options"],
                              "Prune=false,Delete=false")

@@ -71,8 +71,8 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
-  # With Fail, no namespace could be deleted while the API server does not know the CRD, as in the
-  # first seconds after its start. The next policy keeps the data then.
+  # With Fail, no namespace could be deleted while the API server does not know the CRD: for up to
+  # 40 seconds after its start, and for good once the CRD is removed. The next policy holds then.
   failurePolicy: Ignore
   paramKind: {apiVersion: aspen.io/v1beta1, kind: AspenCluster}
   matchConstraints:
@@ -113,6 +113,67 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: namespace-label-protection.aspen.io
+  labels:
+    app.kubernetes.io/name: aspen
+    app.kubernetes.io/part-of: aspen
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  # The operator labels the peer Service of a protected cluster. The kind must be one that the API
+  # server caches anyway: it stops the cache of any other built-in kind until its next restart when
+  # the binding is deleted (https://github.com/kubernetes/kubernetes/issues/130887). The Service also
+  # goes with its cluster, so a label cannot outlive the CRD.
+  failurePolicy: Fail
+  paramKind: {apiVersion: v1, kind: Service}
+  matchConstraints:
+    resourceRules:
+    - apiGroups: ['']
+      apiVersions: [v1]
+      operations: [DELETE]
+      resources: [namespaces]
+  variables:
+  - name: clusters
+    expression: >-
+      has(params.metadata.ownerReferences) ?
+      params.metadata.ownerReferences.filter(owner, owner.kind == 'AspenCluster') : []
+  validations:
+  - expression: size(variables.clusters) == 0
+    reason: Forbidden
+    message: an AspenCluster in this namespace has spec.deletionProtection; set it to false first
+    messageExpression: >-
+      "cluster " + variables.clusters[0].name + " in this namespace has spec.deletionProtection enabled. To
+      delete the namespace and the cluster's data, disable the protection first: kubectl patch aspen " +
+      variables.clusters[0].name + " -n " + params.metadata.namespace +
+      " --type merge -p '{\"spec\":{\"deletionProtection\":false}}'. If you have just done so, try
+      again. If no operator runs, also run: kubectl label service " +
+      params.metadata.name + " -n " + params.metadata.namespace + " aspen.io/protected-"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: namespace-label-protection.aspen.io
+  labels:
+    app.kubernetes.io/name: aspen
+    app.kubernetes.io/part-of: aspen
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  policyName: namespace-label-protection.aspen.io
+  validationActions: [Deny]
+  # Every labelled Service in the namespace of the request.
+  paramRef:
+    selector:
+      matchLabels: {aspen.io/protected: 'true'}
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: volume-protection.aspen.io
   labels:
     app.kubernetes.io/name: aspen
@@ -122,7 +183,8 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
-  # Keeps the PVCs and the CA of a protected cluster in a namespace that is terminating nevertheless.
+  # Keeps the PVCs and the CA of a protected cluster in a namespace that is terminating nevertheless,
+  # as it can if the cluster has no Service yet.
   # The operator sets the label, which limits a failure of this policy to those objects.
   failurePolicy: Fail
   paramKind: {apiVersion: aspen.io/v1beta1, kind: AspenCluster}

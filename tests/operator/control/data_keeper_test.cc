@@ -174,5 +174,21 @@ TEST_F(DataKeeperTest, TheStatusNamesATerminatingNamespace) {
   EXPECT_TRUE(has(world_.condition("Degraded").message, "persistentVolumeReclaimPolicy: Retain"));
 }
 
+TEST_F(DataKeeperTest, ProtectionLabelsThePeerServiceEvenOfAPausedCluster) {
+  const auto label = [this] {
+    const Json service = world_.kube.get(resources::services, {"blue", "c-peer"});
+    EXPECT_TRUE(is_controlled_by(service, uid_));
+    return text_field(service, {"metadata", "labels", plan::protected_label});
+  };
+  for (const bool paused : {false, true}) {
+    world_.ask_for(1, {{"deletionProtection", true}, {"paused", paused}});
+    passes();
+    EXPECT_EQ(label(), "true") << paused;
+    world_.ask_for(1, {{"paused", paused}});
+    passes();
+    EXPECT_EQ(label(), "") << paused;
+  }
+}
+
 }  // namespace
 }  // namespace aspen::control

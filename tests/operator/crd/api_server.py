@@ -41,6 +41,7 @@ class ApiServer:
         self.url = f"https://127.0.0.1:{self.port}"
         self._processes = []
         self._context = ssl._create_unverified_context()
+        self._flags = flags
         self.stores = stores or self._start_etcd()
         self._start_server(self.stores, flags)
 
@@ -51,6 +52,13 @@ class ApiServer:
     def __exit__(self, *_):
         processes.stop(reversed(self._processes))
         shutil.rmtree(self.folder, ignore_errors=True)
+
+    def restart(self):
+        """Kills the API server and starts another on the same store, without waiting for it."""
+        former = self._processes.pop()
+        former.kill()
+        former.wait()
+        self._start_server(self.stores, self._flags)
 
     def _path(self, name):
         return os.path.join(self.folder, name)

@@ -416,6 +416,61 @@ def protect_namespace(server):
         deletes(path, 200)
 
 
+def protect_namespace_after_restart(server):
+    """Precondition: the policies are installed. The test labels the Service as the operator does.
+    It removes the CRD of clusters."""
+    def delete(space):
+        try:
+            status, body = server.call("DELETE", f"/api/v1/namespaces/{space}?dryRun=All")
+        except OSError:
+            return 0, ""
+        return status, body.get("message", "")
+
+    def follows_the_label(when):
+        for label, expected in (("aspen.io/protected-", 200), ("aspen.io/protected=true", 403)):
+            must(server.kubectl("label", "service", "db-peer", "-n", "bank", label))
+            wait_until(lambda expected=expected: delete("bank")[0] == expected,
+                       f"{when}, {label} gives {expected}")
+
+    def refusal():
+        status, message = delete("bank")
+        assert status != 200, "a protected namespace can be deleted after a restart"
+        return message
+
+    for space in ("unlabelled", "bank"):
+        must(server.kubectl("create", "namespace", space))
+        made = server.call("POST", CLUSTERS.replace("default", space) + STRICT,
+                           cluster("db", {"deletionProtection": True}))[1]
+    owner = {"apiVersion": made["apiVersion"], "kind": made["kind"], "name": "db",
+             "uid": made["metadata"]["uid"]}
+    for space, owners in (("bank", [owner]), ("empty", [])):  # an orphan protects nothing
+        status, body = server.call("POST", f"/api/v1/namespaces/{space}/services", {
+            "metadata": {"name": "db-peer", "labels": {"aspen.io/protected": "true"},
+                         "ownerReferences": owners}, "spec": {"clusterIP": "None"}})
+        check(status == 201, f"the Service: {body}")
+
+    def knows_the_crd():
+        refusal()
+        return "aspen db -n unlabelled" in delete("unlabelled")[1]
+    server.restart()
+    wait_until(knows_the_crd, "the API server knows the CRD again", limit_s=120)
+
+    # Now the other policy fails open for good. No garbage collector deletes the Service.
+    must(server.kubectl("delete", "crd", "aspenclusters.aspen.io"))
+    server.restart()
+    wait_until(lambda: "kubectl label service db-peer -n bank" in refusal(), "the label's refusal",
+               limit_s=120)
+    check("kubectl patch aspen db -n bank" in refusal(), refusal())
+    for space in ("empty", "unlabelled"):
+        check(delete(space)[0] == 200, f"the namespace {space}: {delete(space)}")
+    follows_the_label("without the CRD")
+    must(server.kubectl("delete", "-f", os.path.join(SOURCE, PROTECTION)))
+    wait_until(lambda: delete("bank")[0] == 200, "the policies are gone")
+    must(server.kubectl("apply", "-f", os.path.join(SOURCE, PROTECTION)))
+    wait_until(lambda: delete("bank")[0] == 403, "the policies are back")
+    follows_the_label("after the policies were installed again")
+
+
 def lower_size(server):
     """As far as the volumes have come, and no further."""
     def patch(path, body):
@@ -545,6 +600,7 @@ def main():
         protect_hooks(server)
         protect_namespace(server)
         require_pod_permission(server)
+        protect_namespace_after_restart(server)
 
 
 if __name__ == "__main__":

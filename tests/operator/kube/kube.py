@@ -111,7 +111,8 @@ def remove_definitions():
     # retry can take over a minute. A list initializes the cache.
     for plural in plurals:
         run(["kubectl", "get", "--raw", f"/apis/aspen.io/v1beta1/{plural}"], check=False)
-    policies = [f"{what}-protection.aspen.io" for what in ("deletion", "namespace", "volume")]
+    policies = [f"{what}-protection.aspen.io"
+                for what in ("deletion", "namespace", "namespace-label", "volume")]
     for kind, *names in (("crd", *(f"{plural}.aspen.io" for plural in plurals)),
                          ("validatingadmissionpolicybinding", *policies),
                          ("validatingadmissionpolicy", *policies)):
