@@ -165,7 +165,11 @@ const std::vector<Right>& rights_in_watched_namespaces() {
       {"aspen.io", "aspenbackups", {"list", "watch", "create", "delete"}, backups},
       {"aspen.io", "aspenbackups/status", {"patch"}, backups},
       {"aspen.io", "aspenbackups", {"patch"}, "copies of finished AspenBackups run again"},
-      {"", "pods/log", {"get"}, "the status does not show the progress of continuous backup"},
+      {"",
+       "pods/log",
+       {"get"},
+       "the status does not show the progress of continuous backup, and a member that lost its log "
+       "is not replaced"},
       {"batch", "jobs", {"list", "watch", "create", "delete"}, backups},
       {"apps",
        "deployments",

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/start_failure.h"
 #include "operator/control/claims.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
@@ -12,7 +13,24 @@
 namespace aspen::control {
 
 namespace {
+
 constexpr const char* front_of_claims = "data-";
+
+// A node without its log exits before it can report. Other storage failures have the same exit
+// status and may pass, so only its output tells them apart.
+bool exited_without_log(ClusterApi& api, const Json& pod) {
+  const Json* const statuses = field(pod, {"status", "containerStatuses"});
+  if (statuses == nullptr || !statuses->is_array()) return false;
+  const auto node = std::ranges::find_if(
+      *statuses, [](const Json& status) { return text_field(status, {"name"}) == "aspen"; });
+  if (node == statuses->end()) return false;
+  const char* const run = field(*node, {"state", "waiting"}) != nullptr ? "lastState" : "state";
+  if (number_field(*node, {run, "terminated", "exitCode"}) != exit_durability) return false;
+  const ApiResult<std::string> output =
+      api.log_tail(text_field(pod, {"metadata", "name"}), "aspen");
+  return output && output->find("the log is missing") != std::string::npos;
+}
+
 }  // namespace
 
 void ClusterObserver::observe_objects(const Json& resource) {
@@ -27,12 +45,14 @@ void ClusterObserver::observe_objects(const Json& resource) {
 
 void ClusterObserver::observe_pods() {
   for (const Object& object : api_.all_seen(resources::pods)) {
-    const plan::Pod pod = observe_pod(*object);
+    plan::Pod pod = observe_pod(*object);
     const auto ordinal = plan::ordinal_of(facts_.cluster, pod.name);
     // Also those that a StatefulSet has left behind: the next one takes them over.
     const bool ours = !has_controller(*object) ||
                       (facts_.workload && is_controlled_by(*object, facts_.workload->uid));
-    if (ordinal && ours) facts_.pods[*ordinal] = pod;
+    if (!ordinal || !ours) continue;
+    pod.log_missing = exited_without_log(api_, *object);
+    facts_.pods[*ordinal] = std::move(pod);
   }
 }
 

@@ -42,6 +42,7 @@ struct Pod {
   std::string waiting;
   std::string message;
   bool needs_remount = false;  // its file system grows only when a new pod mounts the volume
+  bool log_missing = false;    // its node has exited because the member's Raft log is gone
 };
 
 struct Claim {

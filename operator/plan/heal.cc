@@ -44,10 +44,12 @@ bool disk_lost(const api::NodeReport& report, const api::ReportedMember& member)
 }
 
 Ruling lost_volume(const View& view, int ordinal);
+Ruling lost_log(const View& view, int ordinal);
 
 // The new member is not there yet, or not up to date. Its volume may be lost before that.
 Ruling await_fresh(const View& view, int ordinal, std::string message) {
   if (Ruling lost = lost_volume(view, ordinal)) return lost;
+  if (Ruling lost = lost_log(view, ordinal)) return lost;
   return replacing(pod_name(view.cluster(), ordinal), "CatchingUp", std::move(message));
 }
 
@@ -127,6 +129,7 @@ Ruling hold(const View& view, int ordinal) {
 }
 
 Ruling lost_disk(const View& view, int ordinal) {
+  if (Ruling lost = lost_log(view, ordinal)) return lost;
   if (ordinal < view.spec().replicas) {
     if (Ruling held = hold(view, ordinal)) return held;
   }
@@ -209,14 +212,12 @@ bool volume_gone(const View& view, int ordinal) {
 }
 
 // Claim and pod, once the loss was seen twice.
-Decision rebuild(const View& view, int ordinal) {
+Decision rebuild(const View& view, int ordinal, const std::string& subject,
+                 const std::string& what) {
   const Claim& claim = *view.claim(ordinal);
   const Pod* const pod = view.pod(ordinal);
-  const std::string name = pod_name(view.cluster(), ordinal);
-  const std::string subject = name + " " + claim.uid;
-  ASPEN_ASSERT(claim.local);
   ASPEN_ASSERT(!claim.uid.empty());
-  const std::string what = loss_of(view, claim, name);
+  ASPEN_ASSERT(subject.ends_with(claim.uid));
   if (Ruling wait = confirm(view, subject, what)) return *std::move(wait);
   Decision decision = replacing(subject, "Rebuilding", what + ": recreating its pod and PVC");
   if (!claim.terminating) {
@@ -224,6 +225,50 @@ Decision rebuild(const View& view, int ordinal) {
   } else if (pod != nullptr && !pod->terminating) {
     decision.step = end_of(*pod, what);
   }
+  return decision;
+}
+
+Decision rebuild_elsewhere(const View& view, int ordinal) {
+  const Claim& claim = *view.claim(ordinal);
+  const std::string name = pod_name(view.cluster(), ordinal);
+  ASPEN_ASSERT(claim.local);
+  return rebuild(view, ordinal, name + " " + claim.uid, loss_of(view, claim, name));
+}
+
+// A majority of the voters is caught up without this pod, on volumes that are not about to go.
+bool others_keep_data(const View& view, int ordinal) {
+  const Ids voters = view.voters();
+  const auto keeps = [&](std::uint64_t id) {
+    const auto other = view.ordinal(*view.find(id));
+    return view.caught_up(id) && other != ordinal && !(other && view.volume_leaves(*other));
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(voters, keeps)) * 2 > voters.size();
+}
+
+// A member cannot start on its state without its log. With new volumes it has a lost disk.
+Ruling lost_log(const View& view, int ordinal) {
+  const Pod* const pod = view.pod(ordinal);
+  const Claim* const claim = view.claim(ordinal);
+  const api::NodeReport* const report = view.report(ordinal);
+  if (pod == nullptr || claim == nullptr || !pod->log_missing) return std::nullopt;
+  const bool answers = report != nullptr && report->condition != api::NodeCondition::unreachable;
+  if (answers || ordinal >= view.spec().replicas) return std::nullopt;
+  for (const api::ReportedMember* member : view.members_of(ordinal)) {
+    ASPEN_ASSERT(member->name == pod->name);
+    if (view.active(member->node_id)) return std::nullopt;
+  }
+  ASPEN_ASSERT(view.at_rest());
+  // Unlike the subject of a lost volume, hold() keeps this one while the container restarts.
+  const std::string subject = pod->name + " log " + claim->uid;
+  const std::string what = pod->name + " lost its log";
+  if (!others_keep_data(view, ordinal)) return at_risk(subject, what);
+  if (claim->terminating || view.spec().storage.retention != api::Retention::retain) {
+    return rebuild(view, ordinal, subject, what);
+  }
+  Decision decision = replacing(subject, "Blocked",
+                                what + ", and storage.retention is Retain: delete the PVC " +
+                                    claim->name + " so that it rejoins with empty volumes");
+  decision.trouble = "MemberLost";
   return decision;
 }
 
@@ -237,7 +282,7 @@ Ruling lost_volume(const View& view, int ordinal) {
       return at_risk(member->name, loss_of(view, *view.claim(ordinal), member->name));
     }
   }
-  return rebuild(view, ordinal);
+  return rebuild_elsewhere(view, ordinal);
 }
 
 }  // namespace
@@ -250,7 +295,7 @@ std::string stranger_message(const std::string& pod_name) {
 Ruling rebuild_unformed(const View& view) {
   ASPEN_ASSERT(view.leader() == nullptr);
   for (int ordinal = 0; ordinal < view.spec().replicas; ++ordinal) {
-    if (volume_gone(view, ordinal)) return rebuild(view, ordinal);
+    if (volume_gone(view, ordinal)) return rebuild_elsewhere(view, ordinal);
   }
   return std::nullopt;
 }

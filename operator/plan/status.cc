@@ -62,18 +62,6 @@ void identify(const View& view, int ordinal, api::MemberStatus& out) {
   out.role = known->role == "Leader" ? "Voter" : known->role;
 }
 
-// A member without its log exits before it can report that, and the operator deletes no data on a
-// guess. Empty unless the other voters can spare the member.
-std::string lost_log_advice(const View& view, int ordinal, const Pod& pod) {
-  if (!view.spec().storage.log || pod.waiting != "CrashLoopBackOff") return {};
-  const api::ReportedMember* const member = view.member_of(ordinal);
-  if (member == nullptr || !view.safe(view.voters(), member->node_id)) return {};
-  const std::string command = "kubectl -n " + view.cluster().space + " delete ";
-  return ". If the pod's output says that the log is missing, replace the member: " + command +
-         "pvc data-" + pod.name + " log-" + pod.name + " --wait=false && " + command + "pod " +
-         pod.name;
-}
-
 api::MemberStatus member_status(const View& view, int ordinal) {
   ASPEN_ASSERT(ordinal >= 0 && ordinal < view.spec().replicas);
   api::MemberStatus out;
@@ -88,8 +76,10 @@ api::MemberStatus member_status(const View& view, int ordinal) {
   const std::string obstruction = view.obstruction(ordinal);
   if (pod == nullptr) {
     out.message = "its pod does not exist" + (obstruction.empty() ? "" : ": " + obstruction);
+  } else if (pod->log_missing) {
+    out.message = "it cannot start because its log is missing";
   } else if (!obstruction.empty()) {
-    out.message = obstruction + lost_log_advice(view, ordinal, *pod);
+    out.message = obstruction;
   } else if (report != nullptr && !report->reason.empty()) {
     out.message = report->reason;
   } else if (report != nullptr && !report->error.empty()) {
@@ -104,7 +94,7 @@ api::MemberStatus member_status(const View& view, int ordinal) {
 // Kubernetes alternates between words for an image while it tries again.
 std::string obstacle(const Pod& pod) {
   const std::string& waiting = pod.waiting;
-  if (waiting.empty() || waiting == "Unschedulable") return {};
+  if (waiting.empty() || waiting == "Unschedulable" || pod.log_missing) return {};
   const bool image = waiting.find("Image") != std::string::npos;
   return image ? "ImagePullBackOff" : "PodNotStarting";
 }

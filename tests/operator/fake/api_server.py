@@ -19,7 +19,7 @@ import budgets
 from objects import KINDS, Refused
 
 PATH = re.compile(r"/(?:api|apis/([^/]+))/([^/]+)(?:/namespaces/([^/]+))?/([a-z]+)"
-                  r"(?:/([^/]+))?(?:/(status|eviction))?$")
+                  r"(?:/([^/]+))?(?:/(status|eviction|log))?$")
 WRITES = ("create", "update", "patch", "apply", "delete")
 HELD_MAX = 120  # seconds that a connection without life is held open
 
@@ -138,6 +138,7 @@ class ApiServer:
         self.bookmark_seconds = 5  # 0: none
         self.twice = False         # each event is sent twice
         self.on_write = None       # (stage, request), stages "before", "after", "answered"
+        self.log_of = None         # (uid of a pod, lines): the end of its output
         self.calls = Counter()     # (verb, plural): answered
         self.writes = []           # (when, verb, plural, name)
         self.refused = Counter()   # code: how often
@@ -210,7 +211,10 @@ class ApiServer:
         return getattr(self, "_" + request.verb)(request)
 
     def _get(self, request):
-        return 200, self.objects.get(request.kind.plural, request.space, request.name)
+        item = self.objects.get(request.kind.plural, request.space, request.name)
+        if request.plural == "pods/log":
+            return 200, self.log_of(item["metadata"]["uid"], int(request.query["tailLines"]))
+        return 200, item
 
     def _list(self, request):
         token = request.query.get("continue")
@@ -387,7 +391,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def answer(self, code, body, retry_after=0):
         if code >= 400:
             self.owner.refused[code] += 1
-        data = json.dumps(body).encode()
+        data = body if isinstance(body, bytes) else json.dumps(body).encode()
         self.send_response(code)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(data)))

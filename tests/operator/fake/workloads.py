@@ -209,6 +209,9 @@ class Pod:
                   "conditions": [condition("PodScheduled", True), condition("Ready", ready)],
                   "containerStatuses": [{"name": self.container["name"], "state": state,
                                          "ready": bool(ready), "restartCount": self.restarts}]}
+        if waiting == "CrashLoopBackOff":
+            status["containerStatuses"][0]["lastState"] = {
+                "terminated": {"exitCode": self.process.returncode}}
         try:
             self.cluster.objects.patch("pods", self.space, self.name,
                                        {"metadata": {"uid": self.uid}, "status": status},
@@ -288,6 +291,13 @@ class Workloads:
         claim = self.objects.find("persistentvolumeclaims", space, name)
         volume = claim and claim["spec"].get("volumeName")
         return volume and os.path.join(self.folder, "volumes", volume)
+
+    def log_of(self, uid, lines):
+        try:
+            with open(os.path.join(self.folder, "pods", uid, "log"), "rb") as log:
+                return b"".join(log.readlines()[-lines:])
+        except FileNotFoundError:
+            raise Refused(400, "BadRequest", "the container has not started") from None
 
     def wipe(self, space, name):
         """Empties a pod's volume under its running process, which has to notice that itself."""

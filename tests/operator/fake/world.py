@@ -140,6 +140,7 @@ class World:
         self.objects = Objects()
         self.server = ApiServer(self.objects)
         self.workloads = Workloads(self.objects, self.folder, hosts_file)
+        self.server.log_of = self.workloads.log_of
         self.operator = None
         self.writers = []
 

@@ -534,5 +534,77 @@ TEST(Heal, VolumesAreExchangedOneAfterTheOther) {
   EXPECT_EQ(as<DeletePod>(sample.decide()), nullptr);
 }
 
+// ---- a lost log
+
+// Member 1 has kept exiting without its log for so many seconds.
+Sample without_log(int seconds, Sample sample = Sample::healthy(3)) {
+  sample.silence(1);
+  sample.facts.pods[1].waiting = "CrashLoopBackOff";
+  sample.facts.pods[1].log_missing = true;
+  sample.under_way("Replace", "c-1 log claim-1", seconds);
+  return sample;
+}
+
+TEST(LostLog, IsConfirmedAndThenClaimAndPodAreDeleted) {
+  const Plan early = without_log(confirm_seconds - 1).decide();
+  EXPECT_NE(as<Nothing>(early), nullptr);
+  EXPECT_EQ(condition(early, "Degraded").reason, "MemberLost");
+  Sample sample = without_log(confirm_seconds);
+  EXPECT_EQ(step_as<DeleteClaim>(sample.decide()).name, "data-c-1");
+  sample.facts.claims[1].terminating = true;
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).name, "c-1");
+}
+
+TEST(LostLog, ARestartOfTheContainerDoesNotRestartTheConfirmation) {
+  Sample sample = without_log(confirm_seconds - 1);
+  sample.facts.cluster.status = sample.decide().status;
+  sample.facts.pods[1].log_missing = false;
+  sample.facts.now += 1;
+  const Plan between = sample.decide();
+  EXPECT_NE(as<Nothing>(between), nullptr);
+  sample.facts.cluster.status = between.status;
+  sample.facts.pods[1].log_missing = true;
+  EXPECT_NE(as<DeleteClaim>(sample.decide()), nullptr);
+}
+
+TEST(LostLog, NothingIsDeletedUnlessAQuorumOfTheOthersKeepsTheData) {
+  Sample lagging = without_log(600);
+  lagging.peer(2).match_index = 1;
+  EXPECT_TRUE(is_blocked(lagging));
+  Sample leaving = without_log(600);
+  leaving.facts.claims[2].terminating = true;
+  EXPECT_TRUE(is_blocked(leaving));
+  Sample alone = without_log(600);
+  alone.silence(2);
+  EXPECT_NE(as<Nothing>(alone.decide()), nullptr);
+}
+
+TEST(LostLog, NothingIsDeletedOfAMemberThatRunsOrFailsOtherwise) {
+  Sample answers = without_log(600);
+  answers.facts.reports[1] = running_report(1);
+  Sample heard = without_log(600);
+  heard.peer(1).active = true;
+  Sample other = without_log(600);
+  other.facts.pods[1].log_missing = false;
+  for (const Sample* sample : {&answers, &heard, &other})
+    EXPECT_NE(as<Nothing>(sample->decide()), nullptr);
+}
+
+TEST(LostLog, WithRetainTheUserDeletesTheClaim) {
+  Sample sample = without_log(600);
+  sample.facts.cluster.spec.storage.retention = api::Retention::retain;
+  const Plan plan = sample.decide();
+  EXPECT_NE(as<Nothing>(plan), nullptr);
+  EXPECT_NE(condition(plan, "Degraded").message.find("delete the PVC data-c-1"), std::string::npos);
+  sample.facts.claims[1].terminating = true;
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).name, "c-1");
+}
+
+TEST(LostLog, OfAReplacementThatHasNotCaughtUp) {
+  Sample sample = without_log(600, replacing());
+  fresh_peer(sample).active = false;
+  EXPECT_EQ(step_as<DeleteClaim>(sample.decide()).name, "data-c-1");
+}
+
 }  // namespace
 }  // namespace aspen::plan

@@ -445,23 +445,5 @@ TEST(Drains, EvictUnreadyMembersUnlessTheQuorumNeedsThem) {
   EXPECT_FALSE(evicts_with_unready(2)) << "one of them still acknowledges writes";
 }
 
-TEST(LostLogVolume, DegradedNamesTheStepsIfTheMemberCanBeSpared) {
-  Sample sample = Sample::healthy(3);
-  const auto advises = [&sample] {
-    const Plan made = sample.decide();
-    return condition(made, "Degraded")
-               .message.find(
-                   "kubectl -n n delete pvc data-c-1 log-c-1 --wait=false && kubectl -n n delete "
-                   "pod c-1") != std::string::npos;
-  };
-  sample.silence(1);
-  sample.facts.pods[1].waiting = "CrashLoopBackOff";
-  EXPECT_FALSE(advises());
-  sample.facts.cluster.spec.storage.log = api::LogVolume{"1Gi", ""};
-  EXPECT_TRUE(advises());
-  sample.silence(2);
-  EXPECT_FALSE(advises());
-}
-
 }  // namespace
 }  // namespace aspen::plan
