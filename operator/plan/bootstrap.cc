@@ -6,6 +6,7 @@
 #include "operator/plan/ownership.h"
 #include "operator/plan/release.h"
 #include "operator/plan/rules.h"
+#include "operator/plan/takeover.h"
 
 namespace aspen::plan {
 
@@ -210,6 +211,33 @@ Ruling exchange_unformed(const View& view) {
   return std::nullopt;
 }
 
+// Safety: the release of spec.image is known only once the pods answer. Members that cannot be
+// fenced get no Init, so no client can write what the migration would delete.
+Ruling refuse_migration(const View& view) {
+  const Facts& facts = view.facts();
+  if (!view.spec().etcd || is_final(view.cluster().takeover.phase)) return std::nullopt;
+  if (!ids_on_disks(view, Whose::wanted).empty()) return std::nullopt;  // an Init has begun
+  for (const auto& [ordinal, report] : facts.reports) {
+    const Pod* const pod = view.pod(ordinal);
+    if (pod == nullptr || !lacks_import_fence(report.version)) continue;
+    ASPEN_ASSERT(facts.workload.has_value());
+    if (pod->terminating || !facts.workload->observed) return waiting(pod->name + " is restarting");
+    if (!view.outdated(*pod)) {
+      return stop("MigrationRefused", "spec.bootstrap.etcd needs members of 0.6.0 or newer, but " +
+                                          pod->name + " runs " + report.version +
+                                          ", which accepts writes that the migration " +
+                                          "deletes. Change or remove spec.image and spec.version");
+    }
+    Decision decision = waiting(pod->name + " is recreated from the current pod template");
+    ASPEN_ASSERT(!pod->uid.empty());
+    decision.stage = "Recreating";
+    decision.subject = pod->name;
+    decision.step = end_of(*pod, decision.message);
+    return decision;
+  }
+  return std::nullopt;
+}
+
 // Init asks each member itself, so all of them have to answer before.
 Ruling init(const View& view) {
   InitCluster step{api::parse_id(view.cluster().status.cluster_id), {}};
@@ -218,6 +246,7 @@ Ruling init(const View& view) {
     step.ordinals.push_back(ordinal);
   }
   ASPEN_ASSERT(step.cluster_id != 0 && !step.ordinals.empty());
+  if (Ruling refusal = refuse_migration(view)) return refusal;
   Decision decision = waiting("Initializing the cluster");
   decision.stage = "Initialising";
   decision.step = std::move(step);

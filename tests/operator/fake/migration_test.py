@@ -180,6 +180,18 @@ def begun_by_the_release(world, etcd):
     cut_over(upgraded, etcd)
 
 
+def refused_with_a_released_image(world, etcd):
+    migration = Migration(world, "image", etcd, image="aspen/node:0.5.0")
+    migration.until("the refusal",
+                    lambda: world.condition("image", "Degraded")["reason"] == "MigrationRefused")
+    put = migration.ctl("--timeout", "1", "put", "order", "paid")
+    check(put.returncode != 0 and migration.owner is None, "a refused cluster took a write")
+    world.patch("image", image=None)
+    migration.reach("Following")
+    refuses(migration, "with today's image")
+    cut_over(migration, etcd)
+
+
 def main():
     skip_without("" if shutil.which(os.environ.get("ASPEN_ETCD", "etcd")) else "etcd")
     skip_without(releases.missing(RELEASE, PROGRAMS))
@@ -191,6 +203,7 @@ def main():
         releases.unpack(RELEASE, released, PROGRAMS)
         world.operator.start(released)
         begun_by_the_release(world, etcd)
+        refused_with_a_released_image(world, etcd)
         read_only_from_the_first_moment(world, etcd)
         removing_the_field_opens(world, etcd)
         deleted_and_applied_again(world, etcd)

@@ -60,6 +60,46 @@ TEST_F(TakeoverTest, MembersThatCannotRefuseWritesAreNotCreated) {
   EXPECT_EQ(plan.status.condition("Degraded")->reason, "MigrationRefused");
 }
 
+// Empty members of 0.5.0, of which the spec names only the image.
+Sample on_released_image() {
+  Sample sample = Sample::unformed(3);
+  sample.facts.cluster.spec.image = "other/node:old";
+  sample.facts.cluster.spec.etcd = api::TakeoverWish{{"https://etcd:2379"}, ""};
+  sample.facts.cluster.takeover.phase = api::TakeoverPhase::pending;
+  for (auto& [ordinal, report] : sample.facts.reports) report.version = "0.5.0";
+  return sample;
+}
+
+TEST(ReleasedImage, GetsNoInitUntilEveryPodHasANewerOne) {
+  Sample sample = on_released_image();
+  const Plan refused = sample.decide();
+  EXPECT_NE(as<Nothing>(refused), nullptr);
+  EXPECT_EQ(condition(refused, "Degraded").reason, "MigrationRefused");
+  sample.facts.workload->update_revision = "r2";
+  for (auto& [ordinal, pod] : sample.facts.pods) {
+    EXPECT_EQ(step_as<DeletePod>(sample.decide()).name, pod.name);
+    pod.terminating = true;
+    EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
+    pod.terminating = false;
+    pod.revision = "r2";
+    sample.facts.reports[ordinal].version = "0.6.0";
+  }
+  EXPECT_NE(as<InitCluster>(sample.decide()), nullptr);
+  EXPECT_TRUE(begins_read_only(sample.facts));
+}
+
+TEST(ReleasedImage, AnInitThatHasBegunIsFinished) {
+  Sample sample = on_released_image();
+  sample.facts.reports[1].cluster_id = sample_cluster_id;
+  EXPECT_NE(as<InitCluster>(sample.decide()), nullptr);
+}
+
+TEST(ReleasedImage, IsInitializedOnceTheMigrationIsGivenUp) {
+  Sample sample = on_released_image();
+  sample.facts.cluster.takeover.phase = api::TakeoverPhase::stopped;
+  EXPECT_NE(as<InitCluster>(sample.decide()), nullptr);
+}
+
 // A pod that waits for its word for ever, or ends without it, would lose writes.
 TEST_F(TakeoverTest, ThePodFindsItsWordWhereItLooks) {
   const std::string job = takeover_job(facts_.cluster, {"aspen/node", "1.0.0"}).dump();

@@ -102,7 +102,7 @@ api::NodeReport World::report(int ordinal) const {
   const Disk& disk = *node.disk;
   out.name = name_of_member(ordinal);
   out.incarnation = hex_of(disk.incarnation);
-  out.version = "0.5.0";
+  out.version = "0.6.0";
   out.client_port = out.peer_port = trust_.port(ordinal, now_);
   out.cluster_id = disk.cluster_id;
   out.node_id = disk.node_id;
@@ -183,7 +183,7 @@ Facts World::gather(Weather weather) {
     claim.has_log_claim = resource.spec.storage.log.has_value();
   facts.now = now_;
   facts.fresh_cluster_id = (dice_.next() | 1U);
-  facts.operator_version = "0.5.0";
+  facts.operator_version = "0.6.0";
   facts.client_grace = TrustModel::grace;
   gather_hosts(facts, weather);
   for (const auto& [ordinal, pod] : facts.pods) {
