@@ -67,6 +67,16 @@ Selection selection_of_pods(const api::Cluster& cluster) {
   return selection;
 }
 
+// A pod that is missing may be one of an older template that the cache does not show yet.
+bool has_rolled(const plan::Facts& facts) {
+  if (!facts.workload || !facts.workload->observed) return false;
+  return std::cmp_equal(facts.pods.size(), facts.workload->replicas) &&
+         std::ranges::all_of(facts.pods, [&facts](const auto& each) {
+           return each.first < facts.workload->replicas &&
+                  each.second.revision == facts.workload->update_revision;
+         });
+}
+
 std::string asked_size_of(const Json& stateful_set) {
   return text_field(stateful_set, {"metadata", "annotations", plan::size_annotation});
 }
@@ -214,6 +224,7 @@ void WorkloadWriter::design_pods() {
   const api::Cluster& cluster = facts_.cluster;
   const Object live = ports_.api.seen(resources::stateful_sets, cluster.name);
   plan::Present present;
+  present.rolled = has_rolled(facts_);
   if (live != nullptr && is_controlled_by(*live, cluster.uid)) present.stateful_set = live.get();
   std::optional<plan::PodDesign> remembered;
   if (present.stateful_set == nullptr && ports_.record.cluster_uid == cluster.uid)

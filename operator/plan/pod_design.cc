@@ -64,6 +64,63 @@ bool has_volume(const Json& pod, const char* name) {
          });
 }
 
+bool admits_revoked_clients(const Json& pod, const api::Spec& spec, const Present& present) {
+  return present.has_revocations && spec.tls == api::TlsMode::managed && !has_volume(pod, "crl");
+}
+
+// On the pods of a roll to quic-or-tcp: the transport that it leaves, and the generation that asked
+// for it. Pods of an earlier such roll thus count as outdated, as their containers may have
+// restarted with another configuration since.
+constexpr const char* former_transport_annotation = "aspen.io/former-transport";
+constexpr const char* unknown_transport = "unknown";
+
+bool configures(const PodDesign& design, const std::string& transport) {
+  return design.config.find("peer-transport = \"" + transport + '"') != std::string::npos;
+}
+
+// The only transport of members that may still run; empty: all members accept both.
+std::string exclusive_transport(const PodDesign& written, bool rolled) {
+  if (written.config.find("peer-transport") == std::string::npos) return "tcp";
+  const bool older = look(&written.asked, {"image"}) == nullptr &&
+                     is_before(api::text_of(written.asked, "version"), "0.6.0");
+  if (!older && configures(written, "quic")) return "quic";
+  if (rolled) return {};
+  const Json* const former =
+      look(&written.pod, {"metadata", "annotations", former_transport_annotation});
+  if (former == nullptr || !former->is_string()) return unknown_transport;
+  const auto& text = former->get_ref<const std::string&>();
+  return text.substr(0, text.find('/'));
+}
+
+// The CRD admits no change between tcp and quic but by way of quic-or-tcp, so the user has asked
+// for its plaintext fallback even if no pass has seen that spec.
+PodDesign next_design(api::Cluster cluster, const Defaults& defaults, PodDesign written,
+                      const Present& present) {
+  using enum api::PeerTransport;
+  api::PeerTransport& transport = cluster.spec.peer_transport;
+  const bool has_tls = cluster.spec.tls == api::TlsMode::managed;
+  const std::string running = has_tls ? "" : exclusive_transport(written, present.rolled);
+  const bool stays_on_quic =
+      transport == quic && running == unknown_transport && configures(written, "quic");
+  ASPEN_ASSERT(cluster.asked.is_object());
+  if (!running.empty() && running != (transport == tcp ? "tcp" : "quic")) {
+    transport = quic_or_tcp;
+    cluster.asked["peerTransport"] = "quic-or-tcp";
+  }
+  const bool suffices = renders_same_pods(written.asked, cluster, defaults) &&
+                        !admits_revoked_clients(written.pod.at("spec"), cluster.spec, present);
+  if (suffices || skips_release(written, cluster.spec)) return written;
+  PodDesign design = draw_pods(cluster, defaults);
+  ASPEN_ASSERT(design.pod.contains("metadata"));
+  // Safety: nobody has asked for a fallback, so an upgrade from 0.5.0 waits for the present roll.
+  if (stays_on_quic && configures(design, "quic-or-tcp")) return written;
+  if (transport == quic_or_tcp && !running.empty()) {
+    design.pod["metadata"]["annotations"][former_transport_annotation] =
+        running + "/" + std::to_string(cluster.generation);
+  }
+  return design;
+}
+
 // The image's repository and the pull secrets may have been other ones than the operator's of now.
 Defaults defaults_in(const Json& pod, const api::Spec& spec, Defaults defaults) {
   const std::string image = image_in(pod);
@@ -95,20 +152,12 @@ void add_scratch(Json& pod) {
   mounts.insert(mounts.begin() + 2, mount);
 }
 
-bool admits_revoked_clients(const Json& pod, const api::Spec& spec, const Present& present) {
-  return present.has_revocations && spec.tls == api::TlsMode::managed && !has_volume(pod, "crl");
-}
-
 }  // namespace
 
 PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,
                       const Present& present) {
-  if (auto written = last_design(present)) {
-    const bool suffices = renders_same_pods(written->asked, cluster, defaults) &&
-                          !admits_revoked_clients(written->pod.at("spec"), cluster.spec, present);
-    const bool stays = suffices || skips_release(*written, cluster.spec);
-    return stays ? *std::move(written) : draw_pods(cluster, defaults);
-  }
+  if (auto written = last_design(present))
+    return next_design(cluster, defaults, *std::move(written), present);
   const Json* const pod = look(present.stateful_set, {"spec", "template", "spec"});
   // Made a moment ago, and bare still.
   if (look(pod, {"volumes"}) == nullptr) return draw_pods(cluster, defaults);

@@ -5,6 +5,9 @@
 // The design stands in an annotation of the StatefulSet. Safety: it decides what pods run, so it is
 // read from no object that people with fewer rights may edit, such as the ConfigMap. The first
 // release wrote none: its pods stay as it made them.
+//
+// Safety: without TLS, members on tcp and on quic cannot connect. Any container may restart with
+// the present design's configuration, so the design stays on quic-or-tcp until all pods have it.
 #pragma once
 
 #include <optional>
@@ -21,6 +24,7 @@ struct Present {
   const api::Json* stateful_set = nullptr;  // of this cluster, as the API server has it
   const PodDesign* remembered = nullptr;    // counts only between one StatefulSet and the next
   bool has_revocations = false;             // the revocation list is not empty
+  bool rolled = false;                      // all pods exist, and have the present template
 };
 
 [[nodiscard]] PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,

@@ -67,9 +67,11 @@ const std::string& node_version(const api::Spec& spec, const Defaults& defaults)
 }
 
 // Empty for the default, so that no pod restarts for it. Before 0.6, quic meant quic-or-tcp.
+// The release of a `spec.image` is not known: an older one refuses quic-or-tcp and does not start,
+// whereas a newer one would start on quic beside members on tcp.
 const char* peer_transport(const api::Spec& spec, const Defaults& defaults) {
   if (spec.peer_transport == api::PeerTransport::tcp) return "";
-  const bool older = is_before(node_version(spec, defaults), "0.6.0");
+  const bool older = spec.image.empty() && is_before(node_version(spec, defaults), "0.6.0");
   return spec.peer_transport == api::PeerTransport::quic || older ? "quic" : "quic-or-tcp";
 }
 

@@ -237,7 +237,7 @@ spec:
                     (has(self.peerTransport) ? self.peerTransport : 'tcp') in ['tcp quic', 'quic tcp'])
                   message: >-
                     with tls.mode Disabled, members on tcp and on quic cannot connect: set peerTransport to
-                    quic-or-tcp, wait until the rolling restart has finished, then set the new transport
+                    quic-or-tcp first, which allows plaintext TCP, and then to the new transport
                   fieldPath: .peerTransport
                   reason: FieldValueForbidden
                 - rule: has(self.auth) || !has(oldSelf.auth) || !oldSelf.auth.enabled

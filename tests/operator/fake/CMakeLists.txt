@@ -9,6 +9,10 @@ aspen_python_test(operator_deletion_test LABEL interop EXTENDED TIMEOUT 300
   NEEDS aspen-node aspenctl aspen-operator SCRIPT deletion_test.py)
 aspen_python_test(operator_snapshot_test LABEL interop EXTENDED
   NEEDS aspen-node aspenctl aspen-operator SCRIPT snapshot_test.py)
+aspen_python_test(operator_lost_log_test LABEL interop EXTENDED TIMEOUT 300
+  NEEDS aspen-node aspenctl aspen-operator SCRIPT lost_log_test.py)
+aspen_python_test(operator_transport_test LABEL interop EXTENDED TIMEOUT 300
+  NEEDS aspen-node aspenctl aspen-operator SCRIPT transport_test.py)
 aspen_python_test(operator_clients_test LABEL interop EXTENDED TIMEOUT 300
   NEEDS aspenctl aspen-operator SCRIPT clients_test.py)
 aspen_python_test(operator_auth_test LABEL interop EXTENDED TIMEOUT 300

@@ -196,6 +196,8 @@ TEST(Workload, SpellsTheIntermediateTransportAsItsReleaseDoes) {
     cluster.spec.version = version;
     EXPECT_NE(design_of(cluster).config.find("peer-transport = \"quic\""), std::string::npos);
   }
+  cluster.spec.image = "other/node:new";
+  EXPECT_NE(design_of(cluster).config.find("peer-transport = \"quic-or-tcp\""), std::string::npos);
 }
 
 TEST(Workload, TakesTheImageThatIsAskedFor) {

@@ -92,7 +92,8 @@ TEST(EachRelease, GetsTheRevocationListWithItsFirstRevocation) {
   for (const Json& made : all_releases()) {
     const api::Cluster cluster = decode(made.at("cluster"));
     const Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
-    const PodDesign design = design_pods(cluster, newer_operator, {&workload, nullptr, true});
+    const PodDesign design =
+        design_pods(cluster, newer_operator, {.stateful_set = &workload, .has_revocations = true});
     EXPECT_EQ(design.config.find("client-tls-crl") != std::string::npos,
               cluster.spec.tls == api::TlsMode::managed);
     const Json written = stateful_set(cluster, design);
@@ -282,6 +283,85 @@ TEST(PodDesign, ThatSomebodyHasDamagedIsDrawnAnew) {
   workload["metadata"].erase("annotations");
   workload["spec"]["template"]["spec"]["containers"][0]["image"] = ":0.1.0";
   EXPECT_EQ(design_pods(cluster, newer_operator, {&workload}), fresh);
+}
+
+// A cluster whose StatefulSet keeps the design from one spec to the next.
+class TransportChange {
+ public:
+  TransportChange(const char* transport, Json spec) : spec_(std::move(spec)) {
+    spec_["peerTransport"] = transport;
+    design_ = draw_pods(decode(resource(spec_)), newer_operator);
+  }
+  // The transport that a member would start with.
+  std::string ask(const char* transport, bool rolled, const Json& also = Json::object()) {
+    spec_["peerTransport"] = transport;
+    spec_.update(also);
+    api::Cluster cluster = decode(resource(spec_));
+    cluster.generation = ++generation_;
+    const Json written = stateful_set(cluster, design_);
+    design_ = design_pods(cluster, newer_operator, {.stateful_set = &written, .rolled = rolled});
+    for (const std::string each : {"quic", "quic-or-tcp"}) {
+      if (design_.config.find("peer-transport = \"" + each + '"') != std::string::npos) return each;
+    }
+    return "tcp";
+  }
+  [[nodiscard]] const PodDesign& design() const { return design_; }
+
+ private:
+  Json spec_;
+  PodDesign design_;
+  std::int64_t generation_ = 0;
+};
+
+const Json without_tls = {{"tls", {{"mode", "Disabled"}}}};
+
+TEST(TransportChangeTest, TheIntermediateRollFinishesFirst) {
+  for (const auto& [from, to] : {std::pair("tcp", "quic"), std::pair("quic", "tcp")}) {
+    TransportChange change(from, without_tls);
+    EXPECT_EQ(change.ask("quic-or-tcp", true), "quic-or-tcp");
+    const PodDesign between = change.design();
+    change.ask(to, false);
+    EXPECT_EQ(change.design(), between) << to;
+    EXPECT_EQ(change.ask(to, false, {{"image", "other:1"}}), "quic-or-tcp");
+    EXPECT_NE(change.design(), between) << "other changes go on";
+    EXPECT_EQ(change.ask(to, true), to);
+    EXPECT_EQ(change.ask(to, false), to);
+    // No pass has seen the intermediate spec, and pods of the first roll may still exist.
+    EXPECT_EQ(change.ask(from, false), "quic-or-tcp");
+    EXPECT_EQ(change.ask(from, false), "quic-or-tcp");
+    EXPECT_EQ(change.ask(from, true), from);
+  }
+}
+
+TEST(TransportChangeTest, AnUnfinishedRollCanBeTakenBack) {
+  for (const char* const from : {"tcp", "quic"}) {
+    TransportChange change(from, without_tls);
+    change.ask("quic-or-tcp", true);
+    const PodDesign first = change.design();
+    EXPECT_EQ(change.ask(from, false), from);
+    change.ask("quic-or-tcp", false);
+    EXPECT_NE(change.design().pod, first.pod) << "its pods may have restarted on " << from;
+  }
+}
+
+TEST(TransportChangeTest, WithTlsThereIsNoIntermediateRoll) {
+  TransportChange change("tcp", Json::object());
+  EXPECT_EQ(change.ask("quic", false), "quic");
+  EXPECT_EQ(change.ask("tcp", false), "tcp");
+}
+
+TEST(TransportChangeTest, AnUpgradeOnQuicRestartsOnceAndAddsNoFallback) {
+  Json spec = without_tls;
+  spec["version"] = "0.5.0";
+  TransportChange change("quic", spec);
+  const PodDesign before = change.design();
+  change.ask("quic", false);
+  EXPECT_EQ(change.design(), before);
+  change.ask("quic", false, {{"version", "0.6.0"}});
+  EXPECT_EQ(change.design(), before) << "members on tcp may still run";
+  EXPECT_EQ(change.ask("quic", true), "quic");
+  EXPECT_NE(change.design(), before);
+  EXPECT_EQ(change.ask("quic", false), "quic");
 }
 
 }  // namespace
