@@ -81,6 +81,13 @@ bool Acquaintances::contact(NodeId id) const noexcept {
   return std::ranges::any_of(contacts_, [id](const Contact& each) { return each.id == id; });
 }
 
+// An alias that led to an earlier incarnation may lead to another node now.
+bool Acquaintances::outdated(const Contact& contact) const noexcept {
+  const auto known = known_.find(contact.id);
+  return known != known_.end() && is_alias(contact) &&
+         known->second.node.incarnation != contact.incarnation;
+}
+
 // Of several contacts that lead to it, the first that answered last time.
 const std::string& Acquaintances::dial_address(const Known& known) const {
   const Contact* best = nullptr;
@@ -399,7 +406,11 @@ void Acquaintances::draw_circle(Instant now) {
 
 bool Acquaintances::wanted(const Known& known, Instant now) const noexcept {
   if (known.unreachable && !known.given_up) return true;
-  return mesh() || known.near || !known.shared() || now < known.needed_until;
+  if (mesh() || known.near || !known.shared() || now < known.needed_until) return true;
+  // No gossiped address is dialled without these links: see dial_rule.h.
+  return self_.address.empty() && std::ranges::any_of(contacts_, [&known](const Contact& each) {
+           return each.pinned && each.id == known.peer().id;
+         });
 }
 
 std::uint64_t Acquaintances::wanted_sum(Instant now) const noexcept {
@@ -432,7 +443,9 @@ std::optional<DialRefusal> Acquaintances::refusal_of(const std::string& learned)
   Dialler self{self_.address, encrypts_};
   for (const Contact& each : contacts_) {
     if (each.self) continue;
-    self.peers.push_back({each.address, each.pinned, each.id.value != 0, each.advertised});
+    const auto known = known_.find(each.id);
+    const bool connected = known != known_.end() && known->second.linked && !outdated(each);
+    self.peers.push_back({each.address, each.pinned, connected, each.advertised});
   }
   return refusal_to_dial(self, learned);
 }
@@ -559,7 +572,8 @@ std::vector<Acquaintances::Contact*> Acquaintances::due(Instant now) {
     if (each.self || each.asked || now < each.next) continue;
     const auto known = known_.find(each.id);
     const bool lost = known == known_.end() || known->second.given_up;
-    if (lost || (is_alias(each) && !known->second.linked && wanted(known->second, now)))
+    if (lost || outdated(each) ||
+        (is_alias(each) && !known->second.linked && wanted(known->second, now)))
       due.push_back(&each);
   }
   return due;

@@ -18,7 +18,8 @@
 // Contacts are the addresses that a program was started with: the node there is asked who it is
 // until it is known, and again when it was given up. That node is dialled there and nowhere else,
 // whatever it advertises, because the address may be a tunnel or have a pinned key. Such an alias
-// can also lead to another node next time, so it is asked again whenever the link is missing.
+// can also lead to another node next time, so it is asked again whenever the link is missing or the
+// node has restarted.
 //
 // A node is confined if it is in direct mode, or known only through a stream that the program
 // brought. It is dialled only if it is a contact, nothing about it is passed on, and what it says
@@ -90,7 +91,8 @@ class Acquaintances {
  public:
   struct Contact {
     std::string address;
-    NodeId id = {};  // once it has said so
+    NodeId id = {};                // once it has said so
+    Incarnation incarnation = {};  // that said so
     Instant next = {};
     std::uint32_t failures = 0;
     bool asked = false;
@@ -225,6 +227,7 @@ class Acquaintances {
 
   [[nodiscard]] Heard hear_of_self(const Acquaintance& node) noexcept;
   [[nodiscard]] bool contact(NodeId id) const noexcept;
+  [[nodiscard]] bool outdated(const Contact& contact) const noexcept;
   [[nodiscard]] const std::string& dial_address(const Known& known) const;
   [[nodiscard]] std::optional<DialRefusal> refusal_of(const std::string& learned) const;
   void check_refusal(Known& known);

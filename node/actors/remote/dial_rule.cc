@@ -17,10 +17,10 @@ bool beyond_loopback(std::string_view address) noexcept {
 
 std::optional<DialRefusal> refusal_to_dial(const Dialler& self, std::string_view learned) noexcept {
   using Cause = DialRefusal::Cause;
-  const auto pin = std::ranges::find_if(self.peers, [](const ListedPeer& peer) {
-    return peer.pinned && !peer.answered && !peer.advertised;
-  });
-  if (pin != self.peers.end()) return DialRefusal{Cause::unidentified_pin, pin->address};
+  const auto pin = std::ranges::find_if(
+      self.peers, [](const ListedPeer& peer) { return peer.pinned && !peer.connected; });
+  if (pin != self.peers.end() && self.address.empty())
+    return DialRefusal{Cause::unidentified_pin, pin->address};
   if (self.encrypts || !beyond_loopback(learned) || beyond_loopback(self.address)) return {};
   if (std::ranges::none_of(self.peers, beyond_loopback, &ListedPeer::address)) {
     return DialRefusal{Cause::only_loopback};
@@ -34,15 +34,15 @@ std::string explain(const DialRefusal& refusal, const std::string& learned) {
   using Cause = DialRefusal::Cause;
   ASPEN_ASSERT(refusal.peer.empty() == (refusal.cause == Cause::only_loopback));
   const std::string peer(refusal.peer);
-  std::string why = "the pinned peer " + peer + " has not proved its key, and may be that node";
-  std::string remedy = "correct or remove that peer";
+  std::string why = "the pinned peer " + peer + " is not connected, and may be that node";
+  std::string remedy = "start, correct or remove that peer, list KEY@" + learned + " in peers";
   if (refusal.cause != Cause::unidentified_pin) {
     why = "the connection would be plaintext, and ";
     why += peer.empty() ? "this node has no address or peer beyond loopback"
                         : "the peer " + peer + " may be a tunnel (no known node advertises it)";
-    remedy = "use TLS or QUIC";
+    remedy = "list " + learned + " in peers, use TLS or QUIC";
   }
-  return learned + " is not dialled: " + why + "; list " + learned + " in peers, " + remedy +
+  return learned + " is not dialled: " + why + "; " + remedy +
          ", or set discovery = DiscoveryMode::transitive";
 }
 

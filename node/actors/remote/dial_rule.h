@@ -3,12 +3,14 @@
 // Invariant: a learned address is never dialled with less protection than the program's own
 // configuration already accepts. So both must hold:
 //
-//   1. No pinned peer could be that node: each has answered, or is listed by an advertised address.
+//   1. No pinned peer could be that node: each is connected. One that is not may have come back
+//   with
+//      another key and address. A node with an address is exempt: any node can dial it unpinned.
 //   2. The connection is no downgrade: the transport encrypts, the address is on loopback, or the
 //      program has asked for plaintext beyond loopback. It has if it advertises such an address, or
 //      if it lists one and none of its peers can be a tunnel.
 //
-// `answered` and `advertised` never become false again, so a permission is never withdrawn.
+// A refusal closes no connection, and `advertised` never becomes false again.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +24,7 @@ namespace aspen::remote {
 struct ListedPeer {
   std::string_view address;
   bool pinned = false;
-  bool answered = false;    // with its id, so its node is dialled only as listed
+  bool connected = false;   // by this address
   bool advertised = false;  // by a node that is or was known, so it is no tunnel or other alias
 };
 

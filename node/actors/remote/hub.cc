@@ -225,6 +225,7 @@ void Hub::get_acquainted(Contact& contact, const wire::ProbeReply& who, Ctx& con
                     context);
   }
   contact.id = who.self.id;
+  contact.incarnation = who.self.incarnation;
   const Acquaintance there{who.self.id.value, who.name, contact.address};
   board_.acquaintances().find_at(who.self, there, context.now());
   postpone(contact, {}, context);

@@ -67,7 +67,7 @@ TEST_P(AdvertisedAddress, ReplacesAnEarlierAliasAndOutlastsALaterOne) {
 }
 
 TEST(GossipedAddress, StaysPermittedWhenAListedNodeIsForgotten) {
-  Acquaintances known({1, "client", "", {1, 1}}, {"a:7000"}, {.pinned = {"a:7000"}}, 8);
+  Acquaintances known({1, "client", "", {1, 1}}, {"a:7000"}, {}, 8);
   const Acquaintance b = announcement("b");
   EXPECT_EQ(known.hear(b, {}), Acquaintances::Heard::news);
   EXPECT_FALSE(known.may_dial(NodeId(b.id), b.address));
@@ -91,6 +91,7 @@ class ContactAlias : public testing::TestWithParam<Meeting> {
   // As the hub does when a contact answers, and when the node there then announces itself.
   void answer(Acquaintances::Contact& contact, const Acquaintance& node) {
     contact.id = NodeId(node.id);
+    contact.incarnation = node.incarnation;
     known_.find_at({contact.id, node.incarnation}, {node.id, node.name, contact.address}, {});
     known_.set_linked(contact.id, true, {});
     EXPECT_EQ(known_.hear(node, {}), Acquaintances::Heard::news);
@@ -110,9 +111,20 @@ class ContactAlias : public testing::TestWithParam<Meeting> {
 INSTANTIATE_TEST_SUITE_P(Modes, ContactAlias,
                          testing::Values(Meeting::automatic, Meeting::transitive, Meeting::direct));
 
+TEST_P(ContactAlias, IsAskedAgainWhenItsNodeHasRestarted) {
+  answer(*contacts_[0], b_);
+  contacts_[1]->asked = true;
+  EXPECT_TRUE(known_.due({}).empty());
+  // Another node has taken over the advertised address, and with it the id.
+  known_.welcome({NodeId(b_.id), {7, 7}}, "c", {});
+  known_.set_linked(NodeId(b_.id), true, {});
+  EXPECT_EQ(known_.due({}), std::vector{contacts_[0]});
+}
+
 TEST_P(ContactAlias, IsTheOnlyAddressThatIsDialled) {
   answer(*contacts_[0], b_);
   contacts_[1]->id = NodeId(b_.id);
+  contacts_[1]->incarnation = b_.incarnation;
   EXPECT_TRUE(known_.due({}).empty());
   known_.set_linked(NodeId(b_.id), false, {});
   EXPECT_EQ(dialled(b_), "tunnel:1");

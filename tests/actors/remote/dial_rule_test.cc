@@ -11,14 +11,14 @@ namespace {
 
 using Cause = DialRefusal::Cause;
 
-constexpr ListedPeer seed{.address = "seed:1", .answered = true, .advertised = true};
+constexpr ListedPeer seed{.address = "seed:1", .connected = true, .advertised = true};
 constexpr ListedPeer gossiped_seed{.address = "seed:2", .advertised = true};
-constexpr ListedPeer local_seed{.address = "127.0.0.1:1", .answered = true, .advertised = true};
+constexpr ListedPeer local_seed{.address = "127.0.0.1:1", .connected = true, .advertised = true};
 constexpr ListedPeer silent{.address = "silent:1"};
-constexpr ListedPeer bastion{.address = "bastion:1", .answered = true};
-constexpr ListedPeer tunnel{.address = "localhost:1", .answered = true};
+constexpr ListedPeer bastion{.address = "bastion:1", .connected = true};
+constexpr ListedPeer tunnel{.address = "localhost:1", .connected = true};
 constexpr ListedPeer silent_pin{.address = "pin:1", .pinned = true};
-constexpr ListedPeer proved_pin{.address = "pin:2", .pinned = true, .answered = true};
+constexpr ListedPeer proved_pin{.address = "pin:2", .pinned = true, .connected = true};
 constexpr ListedPeer advertised_pin{.address = "pin:3", .pinned = true, .advertised = true};
 
 TEST(DialRule, PermitsNoLessProtectionThanIsConfigured) {
@@ -44,9 +44,12 @@ TEST(DialRule, PermitsNoLessProtectionThanIsConfigured) {
       {"a bastion", {"", false, {bastion}}, beside("bastion:1")},
       {"a tunnel that is late", {"", false, {seed, silent}}, beside("silent:1")},
       {"a seed and a tunnel", {"127.0.0.1:3", false, {seed, tunnel}}, beside("localhost:1")},
-      {"identified pins", {"", true, {proved_pin, advertised_pin, silent}}},
+      {"identified pins", {"", true, {proved_pin, silent}}},
+      {"a pinned peer that may have moved",
+       {"", true, {advertised_pin}},
+       DialRefusal{Cause::unidentified_pin, "pin:3"}},
       {"a client's silent pin", {"", true, {proved_pin, silent_pin}}, pin},
-      {"a member's silent pin", {"own:1", true, {seed, silent_pin}}, pin},
+      {"a member's silent pin", {"own:1", true, {seed, silent_pin}}},
       {"a silent pin and loopback", {"", true, {silent_pin}}, pin, "127.0.0.1:2"},
       {"a pinned alias and a plaintext fallback", {"", false, {proved_pin}}, beside("pin:2")},
   };

@@ -195,18 +195,24 @@ TEST_F(LearnedAddress, IsDialledByAMemberWithADeadSeed) {
   EXPECT_TRUE(becomes_ready("d"));
 }
 
-TEST_F(LearnedAddress, WaitsUntilAPinnedAliasHasAnswered) {
-  list_b_by_a_late_alias();
-  client.options.address = "c:7000";
+TEST_F(LearnedAddress, IsDialledOnlyWhileEveryPinnedPeerIsConnected) {
+  client.options.peers.emplace_back("b:7000");
   client.options.pinned_peers = {"b:7000"};
-  for (const char* other : {"b", "d"}) programs.network.reject(other, "c");
+  programs.network.reject("c", "b");
   programs.start();
   programs.world.run_for(60s);
   EXPECT_EQ(client.count(Kind::proven, "d"), 0U);
   programs.network.admit("c", "b");
   EXPECT_TRUE(becomes_ready("b"));
   EXPECT_TRUE(becomes_ready("d"));
-  EXPECT_EQ(bypasses, 0);
+  programs["b"].crash();
+  programs["b"].options.address = "open:7000";
+  programs["b"].options.listen_address = "b:7001";
+  listener = programs.network.host("open").listen("open:7000", *this).value();
+  programs["b"].start();
+  programs.world.run_for(60s);
+  EXPECT_EQ(bypasses, 0) << "the pinned peer has moved";
+  EXPECT_EQ(client.count(Kind::cut, "d"), 0U);
 }
 
 TEST_F(LearnedAddress, IsDialledOnceEverySeedIsKnownAndAfterTheirEnd) {

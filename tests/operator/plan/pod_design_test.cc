@@ -300,8 +300,9 @@ class TransportChange {
     cluster.generation = ++generation_;
     const Json written = stateful_set(cluster, design_);
     design_ = design_pods(cluster, newer_operator, {.stateful_set = &written, .rolled = rolled});
-    for (const std::string each : {"quic", "quic-or-tcp"}) {
-      if (design_.config.find("peer-transport = \"" + each + '"') != std::string::npos) return each;
+    for (const char* each : {"quic", "quic-or-tcp"}) {
+      if (design_.config.find("peer-transport = \"" + std::string(each) + '"') != std::string::npos)
+        return each;
     }
     return "tcp";
   }
