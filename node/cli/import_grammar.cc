@@ -44,10 +44,11 @@ client::Outcome<Report> run_import(Parsed& parsed, const DestinationFlags& flags
   control.on_sync = [&equal](bool holds) { equal.set(holds); };
   control.copied = [&copied](std::int64_t revision) { copied.write(revision); };
   if (parsed.fences) control.before_cutover = [&from] { return replication::fence_writes(**from); };
-  if (!flags.allows_writes && !flags.managed)
-    return replication::migrate(**from, **to, parsed.import, control).map(import_report);
-  if (flags.managed)
-    parsed.import.fence = {"", auth::Fence::State::restoring, auth::operator_import_token};
+  if (!flags.managed) {
+    const auto migrate = flags.allows_writes ? replication::migrate_unfenced : replication::migrate;
+    return migrate(**from, **to, parsed.import, control).map(import_report);
+  }
+  parsed.import.fence = {"", auth::Fence::State::restoring, auth::operator_import_token};
   return replication::import_keys(**from, **to, parsed.import, control).map(import_report);
 }
 
@@ -61,9 +62,8 @@ client::Outcome<Report> run_mirror(Parsed& parsed, const DestinationFlags& flags
   parsed.import.meter = parsed.meter;
   replication::ImportControl control{parsed.progress};
   control.cutover = interruption.token();
-  if (!flags.allows_writes)
-    return replication::migrate(**from, **to, parsed.import, control).map(import_report);
-  return replication::import_keys(**from, **to, parsed.import, control).map(import_report);
+  const auto migrate = flags.allows_writes ? replication::migrate_unfenced : replication::migrate;
+  return migrate(**from, **to, parsed.import, control).map(import_report);
 }
 
 void add_mirror_command(CLI::App& app, Parsed& parsed) {

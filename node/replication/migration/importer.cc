@@ -174,7 +174,7 @@ Outcome<void> Importer::refuse_extra_keys() {
         refusal("the destination has some of the source's keys but lacks others, such as " +
                 printable(missing) +
                 ", which its clients may have deleted: use another --prefix, or pass --replace to "
-                "copy them"));
+                "copy them or to resume an unfinished run"));
   }
   return tl::unexpected(
       refusal("the destination has " + std::to_string(own) +

@@ -131,8 +131,38 @@ Outcome<ImportResult> migrate(client::Client& from, client::Client& to, ImportOp
   return done;
 }
 
+Outcome<ImportResult> migrate_unfenced(client::Client& from, client::Client& to,
+                                       ImportOptions options, const ImportControl& control) {
+  // etcd has no fences, and only root may list them.
+  FenceList list = list_fences(to).value_or(FenceList{});
+  std::erase_if(list.fences, [](const auth::Fence& fence) { return !auth::is_import(fence); });
+  if (auto alone = refuse_other_fences(list, options.prefix); !alone) {
+    return tl::unexpected(alone.error());
+  }
+  if (auth::is_import(list.of(options.prefix))) {
+    return client::refused(
+        "an unfinished migration has fenced " + keys_of_import(options.prefix) +
+        " in the destination: resume it without --allow-writes, or end it with " +
+        abort_command(options.prefix));
+  }
+  if (options.extra_keys == ExtraKeys::remove) return import_keys(from, to, options, control);
+  options.refuses_partial_copy = true;
+  if (auto checked = check_import(from, to, options); !checked) {
+    return tl::unexpected(checked.error());
+  }
+  options.extra_keys = ExtraKeys::remove;
+  auto done = import_keys(from, to, options, control);
+  if (!done) done.error().message += ". With --allow-writes, resuming needs --replace";
+  return done;
+}
+
 Outcome<void> abort_migration(client::Client& to, const std::string& prefix) {
   const auto list = list_fences(to);
+  if (!list && list.error().status == ::grpc::StatusCode::UNIMPLEMENTED) {
+    return client::refused(
+        "this cluster is etcd, where a migration sets no fence: to give up, stop the command that "
+        "copies into it");
+  }
   if (!list) return tl::unexpected(list.error());
   const auth::Fence fence = list->of(prefix);
   if (!auth::is_import(fence)) {

@@ -85,7 +85,7 @@ def own_keys_stay_unless_told(etcd, aspen):
 def a_second_run_brings_back_no_deleted_key(etcd, aspen):
     ask(aspen.endpoints(), "del", "app/new")
     before = content(aspen)
-    for scope in ((), ("--prefix", "app/")):
+    for scope in ((), ("--prefix", "app/"), ("--allow-writes",)):
         told(import_etcd(etcd, aspen, *scope), 1, "app/new", "--replace")
     expect(content(aspen), before, "after a refusal")
     expect(ask(aspen.endpoints(), "prefix", "list")["fences"], [], "fences")
@@ -102,6 +102,13 @@ def the_way_back(etcd, aspen):
     expect(content(etcd, "back/"), [], "after a refusal")
     must(import_etcd(aspen, etcd, "--prefix", "back/", "--allow-writes"))
     expect(equal(aspen, etcd, "back/"), 2, "keys")
+    ask(etcd.endpoints(), "del", "back/1")
+    told(run(aspen.endpoints(), "mirror", "--to", etcd.endpoints(), "--prefix", "back/",
+             "--allow-writes"), 1, "back/1", "--replace", "resume")
+    expect(len(content(etcd, "back/")), 1, "keys after a refusal")
+    must(import_etcd(aspen, etcd, "--prefix", "back/", "--allow-writes", "--replace"))
+    expect(equal(aspen, etcd, "back/"), 2, "keys")
+    told(run(etcd.endpoints(), "import", "abort"), 1, "is etcd")
 
 
 def a_mirror(etcd, aspen):
@@ -289,6 +296,7 @@ def the_destination_is_read_only_until_the_cutover(*scope):
         refuses_writes(aspen, lease)
         expect(ask(aspen.endpoints(), "prefix", "list")["fences"][0]["state"], "importing", "state")
         ask(etcd.endpoints(), "del", "shop/b")
+        told(import_etcd(etcd, aspen, "--allow-writes", *scope), 1, "without --allow-writes")
         with following(aspen, *command) as first, following(aspen, *command) as second:
             ask(etcd.endpoints(), "put", "shop/c", "1")
             expect(first.wait(), 1, "an importer that was taken over")
