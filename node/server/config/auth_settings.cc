@@ -84,8 +84,8 @@ std::optional<std::string> read_auth_settings(const Settings& settings, AuthSett
   }
   out.certificate_optional = certificate == "optional";
   if (settings["client-tls-ca"].empty() &&
-      (out.certificate_optional || !out.root_common_name.empty())) {
-    return "--client-certificate optional and --root-common-name need --client-tls-ca";
+      (settings.is_given("client-certificate") || !out.root_common_name.empty())) {
+    return "--client-certificate and --root-common-name need --client-tls-ca";
   }
   out.audit_log = settings["audit-log"];
   out.audit_level = settings["audit-level"];

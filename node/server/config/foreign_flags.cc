@@ -185,6 +185,11 @@ constexpr std::pair<std::string_view, std::string_view> set_by_etcd_flags[] = {
     {"peer-tls-crl", "peer-crl-file"},
     {"auth-token-ttl", "auth-token-ttl"},
     {"bcrypt-cost", "bcrypt-cost"},
+    {"data-dir", "data-dir"},
+    {"listen-host", "listen-client-urls"},
+    {"listen-client", "listen-client-urls"},
+    {"listen-peer", "listen-peer-urls"},
+    {"listen-http", "listen-metrics-urls"},
     {"config", "config-file"}};
 
 std::string_view etcd_flag_setting(std::string_view key) {
@@ -197,6 +202,7 @@ std::string_view etcd_flag_setting(std::string_view key) {
 // The flag of etcd that aspen-etcd would need in place of the variable for `key`; empty: none.
 std::string_view etcd_flag_missed(const std::string& key, const platform::Settings& settings,
                                   const IsEtcdFlagSet& is_set) {
+  if (key == "client-certificate" && settings["client-tls-ca"].empty()) return "trusted-ca-file";
   if (settings.is_flag(key)) return etcd_flag_setting(key);
   const std::string asked = flag_asked_for(key);
   if (asked.empty() && !is_etcd_safeguard(key)) return {};

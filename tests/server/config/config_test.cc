@@ -208,6 +208,7 @@ TEST(Config, BadValuesNameTheFlagAndWhatIsAccepted) {
       {"--client-tls-cert=/x", "--client-tls-key must be set together"},
       {"--client-tls-key=/x", "--client-tls-key must be set together"},
       {"--client-tls-ca=/x", "--client-tls-ca requires both"},
+      {"--client-certificate=required", "need --client-tls-ca"},
       {"--peer-tls-cert=/x", "--peer-tls-ca must be set together"},
       {"--peer-tls-ca=/x", "--peer-tls-ca must be set together"},
       {"--config=/does/not/exist", "no such file"},

@@ -196,6 +196,12 @@ TEST(EtcdSettings, AMisnamedSecurityVariableIsRefusedWithTheNameThatWorks) {
       {"ASPEN_AUTH_TOKEN_TTL", "ETCD_AUTH_TOKEN_TTL"},
       {"ASPEN_CLIENT_CA", "ETCD_TRUSTED_CA_FILE"},
       {"ASPEN_PEER_TLS_CRL", "ETCD_PEER_CRL_FILE"},
+      {"ASPEN_CLIENT_CERTIFICATE", "ETCD_TRUSTED_CA_FILE"},
+      {"ASPEN_DATA_DIR", "ETCD_DATA_DIR"},
+      {"ASPEN_LISTEN_HOST", "ETCD_LISTEN_CLIENT_URLS"},
+      {"ASPEN_LISTEN_CLIENT", "ETCD_LISTEN_CLIENT_URLS"},
+      {"ASPEN_LISTEN_PEER", "ETCD_LISTEN_PEER_URLS"},
+      {"ASPEN_LISTEN_HTTP", "ETCD_LISTEN_METRICS_URLS"},
       {"ASPEN_CONFIG", "ETCD_CONFIG_FILE"},
       {"ASPEN_CONFIG_FILE", "ETCD_CONFIG_FILE"}};
   for (const auto& [name, advice] : wrong) {
@@ -206,13 +212,16 @@ TEST(EtcdSettings, AMisnamedSecurityVariableIsRefusedWithTheNameThatWorks) {
   }
   // A start script passes these on to flags.
   EXPECT_EQ(error_of(tls, {"ASPEN_CERT_FILE=c", "ASPEN_CERT_DIR=d"}), "accepted");
+  Words mutual = tls;
+  mutual.emplace_back("--trusted-ca-file=a");
+  EXPECT_EQ(error_of(mutual, {"ASPEN_CLIENT_CERTIFICATE=required"}), "accepted");
 }
 
-TEST(EtcdSettings, VariablesOfImagesServicesAndOtherProgramsAreAccepted) {
-  EXPECT_EQ(error_of({}, {"ASPEN_LISTEN_HOST=*", "ASPEN_TLS_SERVICE_HOST=10.0.0.1",
-                          "ASPEN_CA_PORT=tcp://h:443", "ASPEN_CLIENT_SERVICE_PORT_TLS=1",
-                          "ASPEN_CONFIG_PORT_80_TCP_ADDR=h", "ASPEN_BACKUP_KEY_FILE=k",
-                          "ASPEN_ENDPOINTS=h:1", "ASPEN_CLIENT_CERT_AUTH=false"}),
+TEST(EtcdSettings, VariablesOfServicesAndOtherProgramsAreAccepted) {
+  EXPECT_EQ(error_of({}, {"ASPEN_TLS_SERVICE_HOST=10.0.0.1", "ASPEN_CA_PORT=tcp://h:443",
+                          "ASPEN_CLIENT_SERVICE_PORT_TLS=1", "ASPEN_CONFIG_PORT_80_TCP_ADDR=h",
+                          "ASPEN_BACKUP_KEY_FILE=k", "ASPEN_ENDPOINTS=h:1",
+                          "ASPEN_CLIENT_CERT_AUTH=false"}),
             "accepted");
 }
 
