@@ -164,8 +164,10 @@ void FileCertificates::poll() {
   if (!accepted && again) return;
   if (!accepted) {
     reload_failures_.add(1);
-    ports_.log.warn(component, "certificate reload failed; the old certificate stays in use",
-                    {{"use", use}, {"why", accepted.error().text}});
+    ports_.log.warn(
+        component,
+        "certificate reload failed; the old certificate, CAs and revocation lists stay in use",
+        {{"use", use}, {"why", accepted.error().text}});
     return;
   }
   adopt(std::move(*accepted));

@@ -319,7 +319,7 @@ TEST_F(CertificateFiles, BadRenewalKeepsTheOldAndIsToldOnce) {
   write(authority.issue(spec(hours(-9), hours(-1))), authority.certificate());
   for (int i = 0; i < 5; ++i) (*files)->poll();
   EXPECT_EQ((*files)->current(), before);
-  EXPECT_EQ(log.count("reload failed; the old certificate stays in use"), 1U);
+  EXPECT_EQ(log.count("the old certificate, CAs and revocation lists stay in use"), 1U);
   EXPECT_EQ(log.count("expired at"), 1U);
   EXPECT_EQ(failures(), 1);
   std::filesystem::remove(paths().cert);
