@@ -78,6 +78,24 @@ StepResult<> ClusterCertificates::issue() {
   return all;
 }
 
+std::string ClusterCertificates::revocation_trouble() const {
+  const std::string name = plan::crl_secret_name(cluster_.name);
+  const Object crl = ports_.api.seen(resources::secrets, name);
+  if (!in_use() || crl == nullptr) return {};
+  // A kubelet stops watching an immutable Secret.
+  if (is_true(*crl, {"immutable"})) {
+    return "Secret " + name +
+           " is immutable, so no certificate can be revoked: delete it, and then restart the pods";
+  }
+  const Object workload = ports_.api.seen(resources::stateful_sets, cluster_.name);
+  if (!cluster_.spec.paused || workload == nullptr) return {};
+  const Json* const volumes = field(*workload, {"spec", "template", "spec", "volumes"});
+  const bool mounted = volumes == nullptr || to_text(*volumes).find(name) != std::string::npos;
+  if (mounted || read_index({}, crl.get()).revoked().empty()) return {};
+  return "The members accept revoked certificates until they restart with the revocation list: set "
+         "spec.paused to false";
+}
+
 StepResult<> ClusterCertificates::write_crl() {
   const auto ca = in_use() ? known(SecretKind::authority) : std::nullopt;
   if (!ca) return {};

@@ -46,6 +46,8 @@ class ClusterCertificates {
   [[nodiscard]] StepResult<> issue();
   // Creates the members' revocation list, without which they do not start, and repairs it.
   [[nodiscard]] StepResult<> write_crl();
+  // Why members cannot learn of revocations, for Degraded; empty: they can.
+  [[nodiscard]] std::string revocation_trouble() const;
   // What an issuer was asked for and has not given. Its `lasting` is left to the caller.
   [[nodiscard]] std::optional<plan::Issuance> issuance() const;
   // One stage further, if the CA's Secret is as it was decided on.

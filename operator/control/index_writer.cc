@@ -42,8 +42,17 @@ void IndexWriter::save(ClusterApi& api, SecretMaker& maker, const Secrets& secre
     }
     error_ = update_secret(api, *secrets.crl, std::move(changes));
   }
-  const bool needs_copy = secrets.crl == nullptr || !is_true(*secrets.ca, {"immutable"});
-  if (error_.empty() && needs_copy) error_ = update_secret(api, *secrets.ca, with_index);
+  const bool immutable = is_true(*secrets.ca, {"immutable"});
+  Json copy = immutable ? Json::object() : with_index;
+  const bool annotated =
+      field(*secrets.ca, {"metadata", "annotations", certificate_index_annotation}) != nullptr;
+  const bool annotates = immutable && !index.empty();
+  if (annotated || annotates) {
+    copy["metadata"]["annotations"][certificate_index_annotation] =
+        annotates ? Json(index.to_text()) : Json();
+  }
+  if (std::string error = update_secret(api, *secrets.ca, std::move(copy)); error_.empty())
+    error_ = std::move(error);
   failures_ = error_.empty() ? 0 : failures_ + 1;
 }
 

@@ -73,6 +73,7 @@ ReconcileResult Pass::run() {
   observer.observe_objects(*resource_);
   facts_.cluster.default_compaction = plan::default_compaction(facts_);
   facts_.refused = plan::invalid_ranges_message(facts_.cluster.spec);
+  if (facts_.refused.empty()) facts_.refused = certificates_.revocation_trouble();
   if (!ports_.leads()) return {true, {}};
   if (displaced()) return {false, look_at_the_other};
   if (const auto written = write_objects(); !written) return outcome_of(written.error());

@@ -110,7 +110,8 @@ std::optional<SecretContent> read_secret(const Json& secret) {
   content.authorities = data_of(secret, "ca.crt");
   content.pair.certificate = data_of(secret, "tls.crt");
   content.pair.key = data_of(secret, "tls.key");
-  content.index = data_of(secret, certificate_index_key);
+  content.index = text_field(secret, {"metadata", "annotations", certificate_index_annotation});
+  if (content.index.empty()) content.index = data_of(secret, certificate_index_key);
   if (content.authorities.empty() || content.pair.certificate.empty()) return std::nullopt;
   if (content.pair.key.empty()) return std::nullopt;
   return content;

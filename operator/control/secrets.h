@@ -37,6 +37,8 @@ inline constexpr const char* client_selector = "aspen.io/client=true";
 
 // In the Secrets of the revocation list and of the CA: the text of a plan::CertificateIndex.
 inline constexpr const char* certificate_index_key = "clients.json";
+// The same, on a CA's Secret whose data is immutable.
+inline constexpr const char* certificate_index_annotation = "aspen.io/clients";
 
 enum class SecretKind : std::uint8_t { authority, nodes, clients };
 

@@ -64,6 +64,9 @@ Remnant look_at(const View& view, const std::string& name) {
     const bool silent = its->second.state == HostState::silent;
     return {name, Fate::away, "its Node " + host + (silent ? " is not responding" : " is gone")};
   }
+  // Not lost: its state may still be the newest, and a recovery would delete it.
+  if (const Pod* const pod = view.pod(*ordinal); pod != nullptr && pod->log_missing)
+    return {name, Fate::unheard, "its log is missing"};
   if (std::string why = view.obstruction(*ordinal); !why.empty()) {
     return {name, Fate::unheard, std::move(why)};
   }

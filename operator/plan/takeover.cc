@@ -182,7 +182,8 @@ TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<Take
     return plan;
   }
   if (target == MigrationTarget::open && plan.record.read_only)
-    return abandon(cluster, job, target, "the cluster was opened to writes before the cutover");
+    return abandon(cluster, job, target,
+                   "the cluster was opened to writes, or downgraded, before the cutover");
   // Of a migration that began with members of 0.5.0, once they are upgraded.
   const std::string& version = cluster.status.version;
   const bool ends = job && (job->over || cluster.spec.etcd->switches);

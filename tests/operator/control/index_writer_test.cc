@@ -183,7 +183,7 @@ TEST_F(RevocationTest, AnImmutableCaHindersNeitherRevocationNorGrant) {
   for (const char* name : {"c-ca", "c-crl"})
     edit_secret(name, R"({"data": {"clients.json": null}})");
   edit_secret("c-ca", R"({"immutable": true})");
-  refuse(world_, "/secrets/c-ca", 422);
+  const Json data = secret("blue", "c-ca")["data"];
   ask_full("blue", "shop");
   reconcile_after_restart();
   const std::string old = serial_of("blue", "old");
@@ -191,8 +191,30 @@ TEST_F(RevocationTest, AnImmutableCaHindersNeitherRevocationNorGrant) {
   delete_client("blue", "old");
   reconcile_after_restart();
   EXPECT_FALSE(result_.failed);
+  EXPECT_EQ(secret("blue", "c-ca")["data"], data);
+  world_.kube.erase(resources::secrets, {"blue", "c-crl"});
+  world_.begin_anew();
   EXPECT_TRUE(members_refuse(old));
   EXPECT_FALSE(members_refuse(shop));
+}
+
+TEST_F(RevocationTest, AListThatCannotReachTheMembersDegradesTheCluster) {
+  const auto is_degraded_by = [this](const char* cause) {
+    static_cast<void>(world_.pass());
+    return has(world_.condition("Degraded").message, cause);
+  };
+  world_.ask_for(1, {{"paused", true}});
+  Json workload = world_.kube.get(resources::stateful_sets, world_.key);
+  workload["spec"]["template"]["spec"]["volumes"] = Json::array();
+  world_.kube.put(resources::stateful_sets, workload);
+  ask_full("blue", "shop");
+  reconcile();
+  EXPECT_FALSE(is_degraded_by("spec.paused"));
+  delete_client("blue", "shop");
+  reconcile();
+  EXPECT_TRUE(is_degraded_by("spec.paused"));
+  edit_secret("c-crl", R"({"immutable": true})");
+  EXPECT_TRUE(is_degraded_by("c-crl is immutable"));
 }
 
 TEST_F(RevocationTest, AnInheritedAccessEndsWithTheFieldThatReplacedIt) {

@@ -36,6 +36,8 @@ TEST(QuorumLost, SaysWhoIsMissingAndThatTheyMayComeBack) {
       tells(plan, "c-1 (it is not responding), c-2 (its Node node-2 is not responding), c-3"));
   EXPECT_TRUE(tells(plan, "regains quorum automatically, with all data, once 1 more of them"));
   EXPECT_TRUE(tells(plan, "runbooks.md#aspenquorumlost"));
+  sample.facts.pods.at(1).log_missing = true;
+  EXPECT_TRUE(tells(sample.decide(), "c-1 (its log is missing)"));
 }
 
 // Goal: it is known at once where disks are gone for good, and not said to come back by itself.
