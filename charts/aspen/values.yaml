@@ -92,7 +92,7 @@ podDisruptionBudget:
   enabled: true
 
 # -- Admit spec.image, ServiceAccounts, backup locations and bootstrap sources only from users who may
-# create pods in that namespace. Needs Kubernetes 1.30 or newer.
+# create pods in that namespace.
 requirePodPermission: false
 
 networkPolicy:

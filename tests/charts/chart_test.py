@@ -158,8 +158,11 @@ class Rendering(unittest.TestCase):
                          [["aspenclusters"], ["namespaces"], ["namespaces"],
                           ["persistentvolumeclaims", "secrets"]])
         self.assertEqual([rule["operations"] for rule in rules], [["DELETE"]] * 4)
-        for words in (["--set", "crds.enabled=false"], ["--kube-version", "1.29.4"]):
-            self.assertFalse(kinds(render(*words), "ValidatingAdmissionPolicy"), words)
+        self.assertFalse(kinds(render("--set", "crds.enabled=false"), "ValidatingAdmissionPolicy"))
+
+    def test_a_kubernetes_that_cannot_protect_a_cluster_is_refused(self):
+        done = run("template", "aspen", CHART, "--kube-version", "1.29.4")
+        self.assertIn("requires kubeVersion: >=1.30", done.stderr)
 
     def test_argo_cd_and_flux_never_prune_what_helm_keeps(self):
         kept = [document["metadata"]["annotations"] for document in render()

@@ -85,8 +85,7 @@ spec:
               message: >-
                 the name must start with a letter, end with a letter or digit, and contain only lowercase
                 letters, digits and '-'
-            # A schedule that is never due is refused on creation, when there is no status, and on a change. A
-            # rule on the field would block every update of a resource that has one, before Kubernetes 1.30.
+            # A schedule that is never due is refused on creation, when there is no status, and on a change.
             - rule: >-
                 has(self.status) || !has(self.spec.backup) || !has(self.spec.backup.schedule) ||
                 !self.spec.backup.schedule.matches('(?i)^[^ ]+ [^ ]+ ((30-31|3[01])(/[0-9]+)?(,(30-31|3[01])(/[0-9]+)?)* (0?2|FEB)(,(0?2|FEB))*|31 (0?[2469]|11|FEB|APR|JUN|SEP|NOV)(,(0?[2469]|11|FEB|APR|JUN|SEP|NOV))*) [*]')
@@ -2972,7 +2971,7 @@ spec:
                   type: boolean
                   description: >-
                     If true, the API server rejects the deletion of this resource and of its namespace. Requires
-                    the chart's ValidatingAdmissionPolicies and Kubernetes 1.30 or newer.
+                    the chart's ValidatingAdmissionPolicies.
                 paused:
                   type: boolean
                   description: >-

@@ -1,6 +1,6 @@
 # Rejects the deletion of an AspenCluster that has spec.deletionProtection or is a Helm upgrade hook,
 # and the deletion of a protected cluster's namespace.
-# The API server enforces this even if no operator runs. Requires Kubernetes 1.30 or newer.
+# The API server enforces this even if no operator runs.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

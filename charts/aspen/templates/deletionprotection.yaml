@@ -1,4 +1,4 @@
-{{- /* It goes with the definition. Before 1.30 Kubernetes does not have its kinds. */}}
-{{- if and .Values.crds.enabled (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+{{- /* It goes with the definition. */}}
+{{- if .Values.crds.enabled }}
 {{ .Files.Get "files/deletion-protection.yaml" }}
 {{- end }}
