@@ -117,7 +117,7 @@ bool Pass::displaced() {
 StepResult<> Pass::write_objects() {
   StepResult<> end;
   const bool misfit = !plan::layout_conflict(facts_).empty();
-  // Safety: a resource that has not started on a former one's data must not take it along.
+  // Safety: deleting a resource that never started on inherited data must not delete that data.
   const bool inherits = misfit || !plan::used_claims(facts_).empty();
   if (inherits && !facts_.cluster.status.is("Initialized"))
     facts_.cluster.spec.storage.when_deleted = api::Retention::retain;

@@ -1,5 +1,5 @@
 // Waits that have lasted too long. Most rules wait for something that they expect within seconds.
-// Where none of them names a fault, this is what keeps a wait from passing for progress for ever.
+// If no rule reports a fault, a wait that exceeds its timeout is reported as a stall.
 #pragma once
 
 #include <string>

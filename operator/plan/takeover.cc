@@ -157,7 +157,7 @@ TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJo
     plan.step = TakeoverStep::end_job;
     return plan;
   }
-  // An import without a fence would undo the writes of those who are told that it has stopped.
+  // Clients may write once the status says Stopped, and a running import would undo that.
   if (job && job->runs && !plan.record.read_only) return plan;
   if (target == MigrationTarget::unknown && !cluster.status.cluster_id.empty()) return plan;
   if (awaits_fence(cluster, target)) {

@@ -3,8 +3,7 @@
 // Invariant: a learned address is never dialled with less protection than the program's own
 // configuration already accepts. So both must hold:
 //
-//   1. No pinned peer could be that node: each is connected. One that is not may have come back
-//   with
+//   1. No pinned peer could be that node: each is connected. One that is not may be back with
 //      another key and address. A node with an address is exempt: any node can dial it unpinned.
 //   2. The connection is no downgrade: the transport encrypts, the address is on loopback, or the
 //      program has asked for plaintext beyond loopback. It has if it advertises such an address, or

@@ -23,7 +23,7 @@ class ProcessFatal : public Fatal {
   // The log in use: asked for what its reads found.
   void watch(const std::shared_ptr<const LogStore>& store);
 
-  // Goes on the sentence that describes a damaged log.
+  // The text is appended to the message about a damaged log.
   void advise(std::string remedy);
 
   void fail(std::string_view component, const Error& error) noexcept override;

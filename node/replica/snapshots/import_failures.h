@@ -27,7 +27,7 @@ class ImportFailures {
            error.code == Code::corrupt;
   }
 
-  // A sender is heard. After a long silence, former failures no longer count.
+  // Call it for each message of a sender. A long silence resets the count of failures.
   void heard(Instant now) noexcept {
     if (count_ > 0 && now - heard_at_ > snapshot_resume_timeout) count_ = 0;
     heard_at_ = now;

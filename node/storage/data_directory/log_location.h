@@ -33,7 +33,7 @@ namespace aspen::data_directory {
 
 struct LogRequest {
   std::string directory;  // the data directory; it need not exist for check_log_location()
-  Identity identity;      // of its member; empty for one that is still to be born
+  Identity identity;      // of its member; empty if that has none yet
   std::string wal_dir;    // empty: the flag is not given
   // kubeadm cannot copy a running member's directory that has a link to a folder.
   bool of_etcd = false;

@@ -136,7 +136,7 @@ TEST_F(MigrationReconcilerTest, TheClusterOpensAfterTheJobAndBeforeTheStatusSays
   EXPECT_FALSE(world_.cluster().takeover.read_only);
 }
 
-TEST_F(MigrationReconcilerTest, RemovingTheWishOpensTheCluster) {
+TEST_F(MigrationReconcilerTest, RemovingTheFieldOpensTheCluster) {
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
   world_.ask_for(1, Json::object());
   EXPECT_EQ(reconcile(), "Copying");
@@ -144,7 +144,7 @@ TEST_F(MigrationReconcilerTest, RemovingTheWishOpensTheCluster) {
   EXPECT_FALSE(closed());
 }
 
-TEST_F(MigrationReconcilerTest, RemovingTheWishRightAfterInitOpensTheCluster) {
+TEST_F(MigrationReconcilerTest, RemovingTheFieldRightAfterInitOpensTheCluster) {
   ask(wish);
   EXPECT_EQ(reconcile(), "Pending");
   world_.form(1);
