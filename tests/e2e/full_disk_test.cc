@@ -109,6 +109,11 @@ class FullDisk : public testing::Test {
     return metrics.body.find("\naspen_disk_full 1\n") != std::string::npos;
   }
 
+  // A node may have measured its disk halfway through fill(), and then still passes puts on.
+  [[nodiscard]] bool starts_refusing(std::size_t node) {
+    return eventually([&] { return !cluster.put(node, "passed on", "1").ok(); });
+  }
+
   void expect_refused(std::size_t node) {
     const grpc::Status status = cluster.put(node, "refused", "1");
     EXPECT_EQ(status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED)
@@ -135,6 +140,7 @@ TEST_F(FullDisk, OfAFollowerHoldsNobodyUpAndItCatchesUp) {
   const std::size_t follower = (leader + 1) % TestCluster::node_count;
   fill(follower);
   ASSERT_TRUE(eventually([&] { return says_full(follower); }));
+  ASSERT_TRUE(starts_refusing(follower));
   expect_refused(follower);
   // More than its log could take.
   const std::string value(500'000, 'v');
@@ -187,6 +193,7 @@ TEST_F(FullDisk, OfTheLeaderMovesTheLeadership) {
   const grpc::Status status = cluster.put(follower, "during", "1");
   EXPECT_TRUE(status.ok()) << status.error_message() << cluster.log(leader);
   EXPECT_NE(cluster.await_leader(), leader);
+  ASSERT_TRUE(starts_refusing(leader));
   expect_refused(leader);
   EXPECT_EQ(cluster.get(leader, "during"), "1");
   make_room(leader);
