@@ -105,7 +105,7 @@ def check_node(root):
     threading.Thread(target=serve_dns, args=(dns,), daemon=True).start()
     node = subprocess.Popen(
         [CHROOT, root, "aspen-node", "--name", "n1", "--data-dir", "/tmp/data",
-         "--segment-bytes", "16MiB", "--peer-secret-file", "/tmp/secret",
+         "--segment-bytes", "16MiB", "--peer-secret-file", "/tmp/secret", "--listen-host", "*",
          "--advertise-client", "member.test:2379", "--advertise-peer", "member.test:2380"],
         env={"PATH": "/bin"})
     try:
