@@ -33,6 +33,7 @@ Client::Status decode_client_status(const Json& object) {
     if (text_at(object, "/status/access") == name) status.access = access;
   }
   status.legacy_access_to = text_at(object, "/status/legacyAccessTo");
+  status.revocation_blocked = text_at(object, "/status/revocationBlocked");
   return status;
 }
 
@@ -72,11 +73,13 @@ Json encode(const Client::Status& status) {
               {"message", nullptr},
               {"notAfter", nullptr},
               {"access", nullptr},
-              {"legacyAccessTo", nullptr}};
+              {"legacyAccessTo", nullptr},
+              {"revocationBlocked", nullptr}};
   for (const auto& [access, name] : client_access_names) {
     if (status.access == access) out["access"] = name;
   }
   if (!status.legacy_access_to.empty()) out["legacyAccessTo"] = status.legacy_access_to;
+  if (!status.revocation_blocked.empty()) out["revocationBlocked"] = status.revocation_blocked;
   if (!status.message.empty()) out["message"] = status.message;
   if (status.not_after != 0) out["notAfter"] = to_timestamp(status.not_after);
   return out;

@@ -10,6 +10,7 @@
 #include "operator/control/cluster_api.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
+#include "operator/control/revocation.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/credentials.h"
 #include "operator/plan/pods.h"
@@ -57,6 +58,7 @@ class ClientReconciler::ClientPass {
     if (!current) return ReconcileResult::suspend(caches_follow);
     read_ca();
     if (ca_) record_certificates(clients);
+    if (cluster_) revocation_obstacle_ = revocation_obstacle(api_, *cluster_);
     for (const api::Client& client : clients.all) {
       if (stop_.stop_requested() || !ports_.leads()) return {true, client_retry};
       reconcile_client(client);
@@ -271,6 +273,9 @@ class ClientReconciler::ClientPass {
                    record_.own_writes, stop_);
     api::Client::Status status = status_of(api, client);
     status.message.resize(std::min<std::size_t>(status.message.size(), 1024));
+    // A limited certificate loses its permissions with its user, which needs no restart.
+    if (status.access == api::Client::Access::full)
+      status.revocation_blocked = revocation_obstacle_;
     if (status == client.status || stop_.stop_requested()) return;
     Patch patch;
     patch.subresource = "status";
@@ -292,6 +297,7 @@ class ClientReconciler::ClientPass {
   IndexWriter::Secrets secrets_;
   std::optional<SecretContent> ca_;  // the content of the CA's Secret
   std::set<std::string> withdrawn_;  // uids of clients that are not entitled to their certificate
+  std::string revocation_obstacle_;
   AccessWriter::RoleErrors access_errors_;
   bool failed_ = false;  // something must be tried again that no event will announce
 };

@@ -7,6 +7,7 @@
 #include "operator/control/data_keeper.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
+#include "operator/control/revocation.h"
 #include "operator/plan/ownership.h"
 #include "operator/plan/pods.h"
 
@@ -79,21 +80,11 @@ StepResult<> ClusterCertificates::issue() {
 }
 
 std::string ClusterCertificates::revocation_trouble() const {
-  const std::string name = plan::crl_secret_name(cluster_.name);
-  const Object crl = ports_.api.seen(resources::secrets, name);
-  if (!in_use() || crl == nullptr) return {};
-  // A kubelet stops watching an immutable Secret.
-  if (is_true(*crl, {"immutable"})) {
-    return "Secret " + name +
-           " is immutable, so no certificate can be revoked: delete it, and then restart the pods";
-  }
-  const Object workload = ports_.api.seen(resources::stateful_sets, cluster_.name);
-  if (!cluster_.spec.paused || workload == nullptr) return {};
-  const Json* const volumes = field(*workload, {"spec", "template", "spec", "volumes"});
-  const bool mounted = volumes == nullptr || to_text(*volumes).find(name) != std::string::npos;
-  if (mounted || read_index({}, crl.get()).revoked().empty()) return {};
-  return "The members accept revoked certificates until they restart with the revocation list: set "
-         "spec.paused to false";
+  const Object crl = ports_.api.seen(resources::secrets, plan::crl_secret_name(cluster_.name));
+  const std::string obstacle = revocation_obstacle(ports_.api, cluster_);
+  if (obstacle.empty() || crl == nullptr) return {};
+  const bool matters = is_true(*crl, {"immutable"}) || !read_index({}, crl.get()).revoked().empty();
+  return matters ? "Revocations have no effect, because " + obstacle : "";
 }
 
 StepResult<> ClusterCertificates::write_crl() {

@@ -35,9 +35,14 @@ void strip(const ApiResource& resource, Json& object) {
                             resource == resources::jobs || resource == resources::deployments;
   if (!has_pod_spec || spec == object.end() || !spec->is_object()) return;
   const std::size_t containers = spec->value("containers", Json::array()).size();
+  Json volume_names;
+  for (const Json& volume : spec->value("volumes", Json::array()))
+    volume_names.push_back({{"name", text_field(volume, {"name"})}});
   for (auto each = spec->begin(); each != spec->end();) {
     each = each->is_structured() ? spec->erase(each) : std::next(each);
   }
+  if (resource == resources::pods && !volume_names.is_null())
+    (*spec)["volumes"] = std::move(volume_names);
   // Their number shows a sidecar.
   if (resource == resources::job_pods) (*spec)["containers"] = Json::array_t(containers);
 }

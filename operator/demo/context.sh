@@ -98,7 +98,8 @@ delete_crds() {
   fi
   found=$(kubectl api-resources --api-group admissionregistration.k8s.io -o name) || true
   if [[ $found = *validatingadmissionpolicies* ]]; then
-    shown kubectl delete -f charts/aspen/files/deletion-protection.yaml --ignore-not-found || return 1
+    shown kubectl delete -f charts/aspen/files/deletion-protection.yaml \
+      -f charts/aspen/files/revocation-protection.yaml --ignore-not-found || return 1
   fi
   shown kubectl delete crd "${crds[@]}" --ignore-not-found
 }

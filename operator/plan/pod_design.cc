@@ -65,7 +65,7 @@ bool has_volume(const Json& pod, const char* name) {
 }
 
 bool admits_revoked_clients(const Json& pod, const api::Spec& spec, const Present& present) {
-  return present.has_revocations && spec.tls == api::TlsMode::managed && !has_volume(pod, "crl");
+  return present.has_revocations && spec.tls == api::TlsMode::managed && !has_volume(pod, crl_volume);
 }
 
 // On the pods of a roll to quic-or-tcp: the transport that it leaves, and the generation that asked
@@ -130,7 +130,7 @@ Defaults defaults_in(const Json& pod, const api::Spec& spec, Defaults defaults) 
   if (colon != std::string::npos && colon > 0 && image.substr(colon + 1) == version) {
     defaults.image_repository = image.substr(0, colon);
   }
-  defaults.mounts_crl = has_volume(pod, "crl");
+  defaults.mounts_crl = has_volume(pod, crl_volume);
   defaults.pull_secrets.clear();
   const Json* const secrets = look(&pod, {"imagePullSecrets"});
   for (const Json& secret : secrets == nullptr ? Json::array() : *secrets) {

@@ -172,7 +172,7 @@ Json container(const api::Cluster& cluster, const Defaults& defaults) {
     mounts.push_back({{"name", "tls"}, {"mountPath", tls_dir}, {"readOnly", true}});
   }
   if (checks_revocation(spec, defaults)) {
-    mounts.push_back({{"name", "crl"}, {"mountPath", crl_dir}, {"readOnly", true}});
+    mounts.push_back({{"name", crl_volume}, {"mountPath", crl_dir}, {"readOnly", true}});
   }
   const Json drain = {"aspenctl", "node", "drain", "--data-dir", data_dir};
   return {{"name", "aspen"},
@@ -240,7 +240,7 @@ Json volumes(const api::Cluster& cluster, const Defaults& defaults) {
   }
   if (checks_revocation(cluster.spec, defaults)) {
     list.push_back(
-        {{"name", "crl"},
+        {{"name", crl_volume},
          {"secret", {{"secretName", crl_secret_name(cluster.name)}, {"defaultMode", 0440}}}});
   }
   return list;

@@ -25,6 +25,7 @@ inline constexpr const char* log_dir = "/var/lib/aspen/data/log";
 // The Secret with the revocation list for client certificates, and its key.
 [[nodiscard]] std::string crl_secret_name(const std::string& cluster_name);
 inline constexpr const char* crl_key = "crl.pem";
+inline constexpr const char* crl_volume = "crl";
 
 // What the operator brings where the specification is silent.
 struct Defaults {

@@ -156,8 +156,8 @@ class Rendering(unittest.TestCase):
                  for rule in policy["spec"]["matchConstraints"]["resourceRules"]]
         self.assertEqual([rule["resources"] for rule in rules],
                          [["aspenclusters"], ["namespaces"], ["namespaces"],
-                          ["persistentvolumeclaims", "secrets"]])
-        self.assertEqual([rule["operations"] for rule in rules], [["DELETE"]] * 4)
+                          ["persistentvolumeclaims", "secrets"], ["aspenclients"], ["secrets"]])
+        self.assertEqual([rule["operations"] for rule in rules[:4]], [["DELETE"]] * 4)
         self.assertFalse(kinds(render("--set", "crds.enabled=false"), "ValidatingAdmissionPolicy"))
 
     def test_a_kubernetes_that_cannot_protect_a_cluster_is_refused(self):

@@ -32,6 +32,11 @@ class RevocationTest : public ClientReconcilerTest {
     object.merge_patch(Json::parse(patch));
     world_.kube.put(resources::secrets, object);
   }
+  void mount(const char* volume) {
+    Json pod = world_.kube.get(resources::pods, {"blue", "c-0"});
+    pod["spec"]["volumes"] = Json::array({{{"name", volume}}});
+    world_.kube.put(resources::pods, pod);
+  }
   // As the garbage collector does it.
   void delete_client(const std::string& space, const std::string& name) {
     world_.kube.erase(resources::aspen_clients, {space, name});
@@ -204,17 +209,32 @@ TEST_F(RevocationTest, AListThatCannotReachTheMembersDegradesTheCluster) {
     return has(world_.condition("Degraded").message, cause);
   };
   world_.ask_for(1, {{"paused", true}});
-  Json workload = world_.kube.get(resources::stateful_sets, world_.key);
-  workload["spec"]["template"]["spec"]["volumes"] = Json::array();
-  world_.kube.put(resources::stateful_sets, workload);
+  mount("config");
   ask_full("blue", "shop");
   reconcile();
-  EXPECT_FALSE(is_degraded_by("spec.paused"));
+  EXPECT_FALSE(is_degraded_by("paused"));
   delete_client("blue", "shop");
   reconcile();
-  EXPECT_TRUE(is_degraded_by("spec.paused"));
+  EXPECT_TRUE(is_degraded_by("resume the paused cluster"));
   edit_secret("c-crl", R"({"immutable": true})");
   EXPECT_TRUE(is_degraded_by("c-crl is immutable"));
+}
+
+TEST_F(RevocationTest, AClientWithFullAccessSaysWhyItCouldNotBeRevoked) {
+  const auto obstacle = [this] { return look_at("blue", "shop").revocation_blocked; };
+  ask_full("blue", "shop");
+  mount("config");
+  EXPECT_EQ(obstacle(), "") << "the operator may restart the pod";
+  world_.ask_for(1, {{"version", "0.4.0"}});
+  EXPECT_TRUE(has(obstacle(), "spec.version"));
+  world_.ask_for(1, {{"paused", true}});
+  EXPECT_TRUE(has(obstacle(), "resume the paused cluster"));
+  mount("crl");
+  EXPECT_EQ(obstacle(), "");
+  edit_secret("c-crl", R"({"immutable": true})");
+  EXPECT_TRUE(has(obstacle(), "c-crl is immutable"));
+  world_.kube.erase(resources::aspen_clusters, world_.key);
+  EXPECT_EQ(obstacle(), "") << "its namespace can be deleted";
 }
 
 TEST_F(RevocationTest, AnInheritedAccessEndsWithTheFieldThatReplacedIt) {

@@ -9,3 +9,4 @@ target_compile_definitions(crd_schema_test PRIVATE ASPEN_PROJECT_VERSION="${PROJ
 
 aspen_python_test(pod_permission_test LABEL unit)
 aspen_python_test(crd_test LABEL kube SCRIPT crd_test.py ${PROJECT_VERSION})
+aspen_python_test(policy_test LABEL kube)
