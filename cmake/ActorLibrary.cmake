@@ -37,7 +37,6 @@ target_link_libraries(aspen_actor_library PUBLIC Threads::Threads)
 target_include_directories(aspen_actor_library PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/node/actors/include>
-  $<BUILD_INTERFACE:${ASPEN_FORWARDING_HEADERS}>
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/aspen>)
 
@@ -59,7 +58,7 @@ install(FILES ${PROJECT_BINARY_DIR}/aspen-actor.pc DESTINATION ${CMAKE_INSTALL_L
         COMPONENT actor-dev)
 
 set(headers ${CMAKE_INSTALL_INCLUDEDIR}/aspen)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/node/actors/include/aspen/ ${ASPEN_FORWARDING_HEADERS}/
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/node/actors/include/aspen/
         DESTINATION ${headers} COMPONENT actor-dev)
 
 # Installs internal headers that public ones include. Each argument is a folder below node/, or a

@@ -13,7 +13,7 @@ endif()
 # The rest of Aspen, if it is built, has compiled most of it already.
 set(sources "")
 set(together "")
-foreach(module crypto actors/links actors/remote net/tcp actors/tcp_node actors/compat)
+foreach(module crypto actors/links actors/remote net/tcp actors/tcp_node)
   get_filename_component(name ${module} NAME)
   if(TARGET aspen_${name})
     list(APPEND sources $<TARGET_OBJECTS:aspen_${name}>)
@@ -138,5 +138,5 @@ install(FILES ${PROJECT_BINARY_DIR}/aspen-remote.pc DESTINATION ${CMAKE_INSTALL_
 install(FILES ${PROJECT_SOURCE_DIR}/cmake/package/aspen-quic-dependencies.cmake
         DESTINATION ${package} COMPONENT actor-dev)
 aspen_install_headers(actors/sim actors/wire actors/links actors/remote actors/ractor
-                      actors/tcp_node actors/compat net/tcp net/tls/hmac_authenticator crypto
+                      actors/tcp_node net/tcp net/tls/hmac_authenticator crypto
                       platform/posix/entropy)

@@ -1,6 +1,6 @@
 set(folders
     support released base crypto raft auth history replication kv storage/snapshot membership wire
-    actors/runtime actors/links actors/remote actors/ractor actors/durable actors/compat
+    actors/runtime actors/links actors/remote actors/ractor actors/durable
     replica platform/posix platform/prometheus platform/log platform/json
     storage/wal storage/rocksdb storage/data_directory storage/etcd_files
     net/tcp net/tls net/quic net/http

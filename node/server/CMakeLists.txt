@@ -20,10 +20,5 @@ target_link_libraries(aspen_assembly PUBLIC
   aspen_links aspen_client_port aspen_http aspen_prometheus aspen_log aspen_posix aspen_wal
   aspen_rocksdb aspen_tcp aspen_tls aspen_quic aspen_security aspen_etcd_files aspen_config
   aspen_json_text)
-# Such programs, if written for an earlier release, use these paths.
-aspen_forward_headers(${CMAKE_CURRENT_BINARY_DIR}/forwarding-headers ". server assembly"
-                      "adapter/log platform/log log_sink")
-target_include_directories(aspen_assembly INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/forwarding-headers
-                           ${ASPEN_FORWARDING_HEADERS})
 
 aspen_program(aspen-node SOURCES main.cc DEPS aspen_assembly)

@@ -167,8 +167,8 @@ actor::ThreadOptions Assembly::Parts::thread_options() {
     log.error("node", "a supervisor gave up restarting an actor; exiting", {{"error", error}});
     ::_exit(exit_supervision);
   };
-  options.system.on_failure = [this](const actor::FailureNote& note) {
-    const bool restarts = note.remedy == actor::Remedy::restart;
+  options.system.on_failure = [this](const actor::FailureEvent& note) {
+    const bool restarts = note.directive() == actor::Directive::restart;
     const auto delay = std::chrono::duration_cast<std::chrono::milliseconds>(note.delay);
     log.warn(
         "node",
@@ -186,7 +186,7 @@ actor::ThreadOptions Assembly::Parts::thread_options() {
     ::_exit(exit_supervision);
   };
   options.hang_after = config.hang_after;
-  options.on_hang = [this](const actor::HangNote& note) {
+  options.on_hang = [this](const actor::HangEvent& note) {
     log.error("node",
               "an actor is hung, possibly on disk I/O; exiting so that the node can be restarted",
               {{"actor", note.name.empty() ? std::string(note.type) : note.name},

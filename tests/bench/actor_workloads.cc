@@ -61,7 +61,7 @@ class Sender final : public Actor<Sender, Go> {
     if (next_ <= last_) static_cast<void>(context.self().tell(Go{}));
   }
   void wait_for_room(Context<Sender>& context) noexcept {
-    const auto waits = context.when_room(
+    const auto waits = context.wait_for_capacity(
         sink_, patience, [](Sender& self, Result<void>&& room, Context<Sender>& own) noexcept {
           check(room.has_value(), "waiting for room");
           self.send(own);

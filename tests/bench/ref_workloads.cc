@@ -61,7 +61,7 @@ struct Pump : actor::Actor<Pump, Begin> {
     if (sent == last) return;
     if (sent == end) return check(context.self().tell(Begin{}).has_value(), "a tell");
     const auto waits =
-        context.when_room(quay, 10s, [](Pump&, Result<void>&&, actor::Context<Pump>& own) {
+        context.wait_for_capacity(quay, 10s, [](Pump&, Result<void>&&, actor::Context<Pump>& own) {
           check(own.self().tell(Begin{}).has_value(), "a tell");
         });
     check(waits.has_value(), "a wait for room");

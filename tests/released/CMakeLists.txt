@@ -24,11 +24,8 @@ if(ASPEN_QUIC)
     SCRIPT quic_test.py)
 endif()
 if(NOT ASPEN_SANITIZE)
-  aspen_python_test(released_headers_test LABEL unit EXTENDED
-    NEEDS ${ASPEN_LIBRARIES}
-    SCRIPT library_test.py headers ${CMAKE_BINARY_DIR})
   aspen_python_test(released_examples_test LABEL unit EXTENDED TIMEOUT 900
     NEEDS ${ASPEN_LIBRARIES} aspen_assembly
-    SCRIPT library_test.py examples ${CMAKE_BINARY_DIR})
+    SCRIPT library_test.py ${CMAKE_BINARY_DIR})
   set_tests_properties(released_examples_test PROPERTIES COST 900)
 endif()

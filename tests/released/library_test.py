@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""Programs written for a released actor library compile against today's.
+"""The examples of release 0.5.0 compile against today's actor library, and print what they did.
 
-usage: library_test.py headers BUILD     every header path and name in <commit>-library.txt
-       library_test.py examples BUILD    ASPEN_RELEASED/edc860c/examples-and-charts.tar.xz
+usage: library_test.py BUILD     reads ASPEN_RELEASED/edc860c/examples-and-charts.tar.xz
 Exit status: 0 passed, 1 failed, 77 the examples are missing.
 """
 import json
@@ -15,8 +14,6 @@ import subprocess
 import sys
 import tempfile
 
-SOURCE = pathlib.Path(os.environ["ASPEN_SOURCE"])
-RELEASES = ("a351925", "09a013e", "135ce28")
 CCACHE = shutil.which("ccache") or "env"
 
 
@@ -43,23 +40,6 @@ def compiler_for(build, name):
     return words[:words.index("-o")]
 
 
-def check_headers(folder, prefix):
-    listed = [line for release in RELEASES for line in
-              (SOURCE / "tests/released" / f"{release}-library.txt").read_text().splitlines()]
-    program = folder / "everything.cc"
-    program.write_text("".join(f"using {line};\n" if "::" in line else f"#include <{line}>\n"
-                               for line in listed if not line.startswith("#")))
-    installed = configure(SOURCE / "examples", folder / "found", f"-DCMAKE_PREFIX_PATH={prefix}")
-    run(*compiler_for(installed, "two_nodes.cc"), "-fsyntax-only", program)
-    # The other two ways reach the same headers, so it is enough that the preprocessor finds them.
-    environment = dict(os.environ, PKG_CONFIG_PATH=str(next(prefix.rglob("pkgconfig"))))
-    flags = run("pkg-config", "--cflags", "aspen-remote", env=environment).split()
-    run("c++", "-std=c++20", *flags, "-M", program)
-    fetched = configure(SOURCE / "examples", folder / "fetched", "-DASPEN_GIT=unused",
-                        f"-DFETCHCONTENT_SOURCE_DIR_ASPEN={SOURCE}")
-    run(*compiler_for(fetched, "two_nodes.cc"), "-M", program)
-
-
 def check_examples(folder, prefix, archive, aspen_build):
     run("tar", "-xf", archive, "-C", folder, "examples")
     examples = folder / "examples"
@@ -79,22 +59,19 @@ def check_examples(folder, prefix, archive, aspen_build):
             sys.exit(f"FAILED: {name} prints {printed}, not {expected}")
 
 
-def main(mode, build):
+def main(build):
     released = pathlib.Path(os.environ.get("ASPEN_RELEASED", "/nonexistent"))
     archive = released / "edc860c/examples-and-charts.tar.xz"
-    if mode == "examples" and not archive.is_file():
+    if not archive.is_file():
         print("released examples are missing: ASPEN_RELEASED/edc860c/examples-and-charts.tar.xz")
         return 77
     with tempfile.TemporaryDirectory(prefix="aspen-library-") as name:
         folder = pathlib.Path(name)
         prefix = folder / "prefix"
         run("cmake", "--install", build, "--component", "actor-dev", "--prefix", prefix)
-        if mode == "examples":
-            # The same relative paths for each run, so that ccache knows them.
-            os.environ.update(CCACHE_BASEDIR=name, CCACHE_NOHASHDIR="1")
-            check_examples(folder, prefix, archive, pathlib.Path(build))
-        else:
-            check_headers(folder, prefix)
+        # The same relative paths for each run, so that ccache knows them.
+        os.environ.update(CCACHE_BASEDIR=name, CCACHE_NOHASHDIR="1")
+        check_examples(folder, prefix, archive, pathlib.Path(build))
     return 0
 
 

@@ -139,7 +139,7 @@ std::optional<WallTime> Activation::on_failure(Delivery& delivery, const Failure
   changes_.failures.push_back(environment.layout.dead_letter({}, dead));
   const BackoffOptions backoff{policy.delay_min, policy.delay_max};
   const WallTime next = environment.now + backoff.draw(*mail.failures - 1, environment.prng);
-  if (mail_kind(mail) == MailKind::post) {
+  if (mail_kind(mail) == MessageKind::post) {
     put(delivery.place, mail);
     return next;
   }

@@ -135,7 +135,7 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
   }
 
   void serve(const Purge& request, const To<void>& to, const Ctx& context) {
-    store::Get posts = layout().queue(shard_of(request.key), MailKind::post);
+    store::Get posts = layout().queue(shard_of(request.key), MessageKind::post);
     posts.limit = commit_operations_max;
     run(context, {.then = {posts}}, to, [=, this](const Done& done, const Ctx& own) {
       purge_posts({request.key, posts, done.revision, to}, done.ranges[0], own);
@@ -257,7 +257,7 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
   // A retry moves an effect to a later key, so the search cannot miss it.
   void serve(const CancelEffect& request, const To<void>& to, const Ctx& context,
              const std::string& from = {}) {
-    store::Get page = layout().queue(shard_of(request.entity), MailKind::effect);
+    store::Get page = layout().queue(shard_of(request.entity), MessageKind::effect);
     page.key = std::max(page.key, from);
     page.limit = commit_operations_max;
     run(context, {.then = {page}}, to, [this, request, to](const Done& done, const Ctx& own) {
@@ -316,8 +316,8 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
     for (std::size_t shard = first; shard < first + shards_at_once; ++shard) {
       const std::string now = layout().inbox({shard, setup_.options.clock->wall() + Duration(1)});
       add(&Metrics::backlog, {layout().inbox({shard}), now});
-      add(&Metrics::reminders, {now, layout().queue(shard, MailKind::reminder).end});
-      add(&Metrics::effects, layout().queue(shard, MailKind::effect));
+      add(&Metrics::reminders, {now, layout().queue(shard, MessageKind::reminder).end});
+      add(&Metrics::effects, layout().queue(shard, MessageKind::effect));
     }
     run(context, std::move(txn), to, [=, this](const Done& done, const Ctx& own) mutable {
       for (std::size_t i = 0; i < sums.size(); ++i) {

@@ -110,9 +110,9 @@ class EntityRef {
 
 // Another entity, as a handler sees it. Valid during that handler.
 template <class E>
-class Addressee {
+class EntityPostRef {
  public:
-  Addressee(Effects& effects, std::string key) : effects_(effects), key_(std::move(key)) {}
+  EntityPostRef(Effects& effects, std::string key) : effects_(effects), key_(std::move(key)) {}
 
   // Part of the handler's commit. The message takes effect exactly once, after the earlier posts
   // from this entity to that one. Its reply is dropped. If its handler returns an error, or fails
@@ -128,9 +128,6 @@ class Addressee {
   Effects& effects_;
   std::string key_;
 };
-
-template <class E>
-using EntityPostRef = Addressee<E>;
 
 template <class Self, class... M>
 class Durable {
@@ -189,7 +186,7 @@ class Context<E> {
 
   // This node must host or proxy that type.
   template <class Other>
-  [[nodiscard]] durable::Addressee<Other> entity(std::string key = {}) {
+  [[nodiscard]] durable::EntityPostRef<Other> entity(std::string key = {}) {
     return {effects_, std::move(key)};
   }
 

@@ -283,7 +283,7 @@ void Host::release(std::size_t shard) {
   const store::Revision fence = session_.shards[shard].fence;
   session_.shards[shard] = {.released = fence, .leaving = session_.shards[shard].leaving};
   session_.inbox.close(shard);
-  const store::Get effects = setup_.layout.queue(shard, MailKind::effect);
+  const store::Get effects = setup_.layout.queue(shard, MessageKind::effect);
   session_.results.erase(session_.results.lower_bound(effects.key),
                          session_.results.lower_bound(effects.end));
 }

@@ -66,7 +66,7 @@ void Host::deliver(Entity& entity, Delivery& delivery) {
   session_.inbox.defer(delivery.place, *retry_at);
   entity.queue.remove_if([&](const std::variant<Asked, Delivery>& work) {
     const auto* const later = std::get_if<Delivery>(&work);
-    if (later == nullptr || mail_kind(later->mail) != MailKind::post) return false;
+    if (later == nullptr || mail_kind(later->mail) != MessageKind::post) return false;
     session_.inbox.defer(later->place, *retry_at);
     return true;
   });

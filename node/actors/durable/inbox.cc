@@ -19,13 +19,13 @@ constexpr Duration reread_delay = std::chrono::milliseconds(50);
 // With one span for each, many waiting entities would all read each other's posts. Other mail needs
 // no gaps, and ends a pass where it is not due.
 std::size_t spans_max(const Inbox::ScanId& id) noexcept {
-  return id.kind == MailKind::post && id.is_group() ? 256 : 1;
+  return id.kind == MessageKind::post && id.is_group() ? 256 : 1;
 }
 
 }  // namespace
 
 void Inbox::open(std::size_t shard, store::Revision revision) {
-  for (const MailKind kind : {MailKind::post, MailKind::reminder, MailKind::effect}) {
+  for (const MessageKind kind : {MessageKind::post, MessageKind::reminder, MessageKind::effect}) {
     const store::Get all = layout_.queue(shard, kind);
     scans_[{shard, kind}].opened = revision;
     add({shard, kind}, {all.key, all.end}, {});
@@ -184,10 +184,10 @@ void Inbox::on_page(const ScanId& id, const store::Range& page, WallTime now, Fo
 void Inbox::on_mail(const ScanId& id, Delivery delivery, WallTime now, Found& found) {
   Scan& scan = scans_.at(id);
   ScanId own{id.shard, id.kind};
-  if (id.kind != MailKind::reminder) own.entity = delivery.mail.to;
-  if (id.kind == MailKind::effect) own.effect = delivery.mail.signature->name;
+  if (id.kind != MessageKind::reminder) own.entity = delivery.mail.to;
+  if (id.kind == MessageKind::effect) own.effect = delivery.mail.signature->name;
   if ((id.entity && id.entity != own.entity) || (id.effect && id.effect != own.effect)) return;
-  if (id.kind == MailKind::post && delivery.created > scan.limit) {
+  if (id.kind == MessageKind::post && delivery.created > scan.limit) {
     // The watch tells the shard's scan of it.
     if (id.is_group()) add(id, KeySpans::only(delivery.place), now + reread_delay);
     return;
@@ -196,7 +196,7 @@ void Inbox::on_mail(const ScanId& id, Delivery delivery, WallTime now, Found& fo
     return add(own, KeySpans::only(delivery.place), {});
   }
   // An effect may take long, so the next page does not wait for it.
-  if (id.kind != MailKind::effect) {
+  if (id.kind != MessageKind::effect) {
     ++scan.taken;
     ++handling_;
   }
@@ -229,7 +229,7 @@ void Inbox::defer_type(const std::string& place) {
 }
 
 void Inbox::resume(const std::string& entity) {
-  const ScanId id{shard_of(entity), MailKind::post, entity};
+  const ScanId id{shard_of(entity), MessageKind::post, entity};
   const auto found = scans_.find(id);
   if (found == scans_.end() || found->second.due == never) return;
   found->second.due = {};
@@ -237,7 +237,7 @@ void Inbox::resume(const std::string& entity) {
 }
 
 void Inbox::release(const Taken& taken) {
-  if (taken.scan.kind == MailKind::effect) return;
+  if (taken.scan.kind == MessageKind::effect) return;
   --handling_;
   if (--scans_.at(taken.scan).taken == 0) schedule(taken.scan);
 }

@@ -42,7 +42,7 @@ class Inbox {
  public:
   struct ScanId {
     std::size_t shard = 0;
-    MailKind kind = MailKind::post;
+    MessageKind kind = MessageKind::post;
     // A group has only the mail with these.
     std::optional<std::string> entity = {};
     std::optional<std::string> effect = {};  // its name
@@ -74,7 +74,7 @@ class Inbox {
 
   [[nodiscard]] bool holds_effect(const std::string& place) const {
     const auto found = taken_.find(place);
-    return found != taken_.end() && found->second.scan.kind == MailKind::effect;
+    return found != taken_.end() && found->second.scan.kind == MessageKind::effect;
   }
   // Its deletion is committed.
   void consumed(const std::string& place);

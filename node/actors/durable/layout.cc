@@ -19,9 +19,9 @@ std::optional<std::uint64_t> take_hex(std::string_view& text, std::string_view b
   return number;
 }
 
-MailKind mail_kind(const Mail& mail) noexcept {
-  if (mail.effect) return MailKind::effect;
-  return mail.reminder ? MailKind::reminder : MailKind::post;
+MessageKind mail_kind(const Mail& mail) noexcept {
+  if (mail.effect) return MessageKind::effect;
+  return mail.reminder ? MessageKind::reminder : MessageKind::post;
 }
 
 std::optional<Signature> cancelled_signature(const Mail& mail) {
@@ -117,10 +117,10 @@ std::string Layout::inbox(Slot slot) const {
   return inbox() + hex(slot.shard, 2) + (slot.effect ? ".effects/" : "/") +
          hex(static_cast<std::uint64_t>(slot.due.ns));
 }
-store::Get Layout::queue(std::size_t shard, MailKind kind) const {
-  const bool effect = kind == MailKind::effect;
-  return {inbox({shard, {kind == MailKind::reminder ? 1 : 0}, effect}),
-          inbox({shard, {kind == MailKind::post ? 1 : INT64_MAX}, effect})};
+store::Get Layout::queue(std::size_t shard, MessageKind kind) const {
+  const bool effect = kind == MessageKind::effect;
+  return {inbox({shard, {kind == MessageKind::reminder ? 1 : 0}, effect}),
+          inbox({shard, {kind == MessageKind::post ? 1 : INT64_MAX}, effect})};
 }
 std::string Layout::mail(Slot slot, std::int64_t stamp, const std::string& id) const {
   return inbox(slot) + "/" + hex(static_cast<std::uint64_t>(stamp)) + "/" + id;
@@ -175,9 +175,9 @@ std::optional<Layout::Slot> Layout::slot_of(std::string_view mail) const {
   return Slot{shard, {static_cast<std::int64_t>(*due)}, effect};
 }
 
-MailKind Layout::Slot::kind() const noexcept {
-  if (effect) return MailKind::effect;
-  return due == WallTime{} ? MailKind::post : MailKind::reminder;
+MessageKind Layout::Slot::kind() const noexcept {
+  if (effect) return MessageKind::effect;
+  return due == WallTime{} ? MessageKind::post : MessageKind::reminder;
 }
 
 DeadLetter Layout::dead_letter(const std::string& id, const Mail& mail) const {

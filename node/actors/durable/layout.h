@@ -80,7 +80,7 @@ struct Mail {
   // At the effect's creation. Not a revision, which a prefix move would change.
   std::optional<std::uint64_t> attempts_epoch = {};
 };
-[[nodiscard]] MailKind mail_kind(const Mail& mail) noexcept;
+[[nodiscard]] MessageKind mail_kind(const Mail& mail) noexcept;
 // A cancelled effect waits under this prefix of its name until its entity is told. Release 0.4
 // finds no actor for that name, so it does not run it.
 inline constexpr std::string_view cancelled_prefix = "cancelled ";
@@ -139,7 +139,7 @@ class Layout {
     std::size_t shard = 0;
     WallTime due = {};
     bool effect = false;
-    [[nodiscard]] MailKind kind() const noexcept;
+    [[nodiscard]] MessageKind kind() const noexcept;
   };
 
   Layout(const std::string& prefix, const std::string& name)
@@ -158,7 +158,7 @@ class Layout {
   [[nodiscard]] std::string dead(const std::string& id) const { return root_ + "dead/" + id; }
   [[nodiscard]] std::string inbox() const { return root_ + "inbox/"; }
   [[nodiscard]] std::string inbox(Slot slot) const;
-  [[nodiscard]] store::Get queue(std::size_t shard, MailKind kind) const;
+  [[nodiscard]] store::Get queue(std::size_t shard, MessageKind kind) const;
   [[nodiscard]] std::string mail(Slot slot, std::int64_t stamp, const std::string& id) const;
   // Replaces `from`, if it still exists, with the mail as due at once and without failures.
   [[nodiscard]] store::Txn requeue(const store::KeyValue& from, const Mail& message,

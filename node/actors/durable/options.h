@@ -28,15 +28,14 @@ struct EffectOptions {
   std::size_t concurrency = 64;                 // attempts in flight, for each type of entity
 };
 
-enum class MailKind : std::uint8_t { post, reminder, effect };
-using MessageKind = MailKind;
+enum class MessageKind : std::uint8_t { post, reminder, effect };
 
 // A message that was given up. It stays in the store until it is retried or dropped (admin.h).
 struct DeadLetter {
   std::string id;
   std::string type;    // the name given to host()
   std::string entity;  // its key
-  MailKind kind = MailKind::post;
+  MessageKind kind = MessageKind::post;
   std::string message;  // the name of its type
   std::string text;     // the beginning of its fields, if the host could decode them
   std::string reason;

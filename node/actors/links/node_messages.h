@@ -41,7 +41,7 @@ struct NamedCast {
   std::string_view target;
   Bytes payload;
 };
-// Finds the actor and tells it; delivers_to() of remote_ref.h makes one. Possible errors: not_found
+// Finds the actor and tells it. Possible errors: not_found
 // (no actor of that name and protocol), those of the decoding, overloaded.
 using NamedCastHandler = std::function<Result<void>(const actor::Registry&, NamedCast&&)>;
 

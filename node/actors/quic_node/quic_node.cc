@@ -80,7 +80,7 @@ class OwningQuicTransport final : public Transport {
       if (!key) return tl::unexpected<Error>(key.error());
       pinned_.emplace(peer.substr(mark + 1), peer);
       peer.erase(0, mark + 1);
-      node.others.pinned_peers.push_back(peer);
+      node.node.pinned_peers.push_back(peer);
     }
     return {};
   }

@@ -72,7 +72,7 @@ bool Node::wait_for_room(Session& session, const ActorRef& actor, Error error, C
   }
   session.stalled = true;
   // If this too is too much, the next tick goes on.
-  static_cast<void>(context.when_room(
+  static_cast<void>(context.wait_for_capacity(
       actor, room_wait_max,
       [number = session.number()](Node& self, Result<void>&&, Ctx&) { self.resume(number); }));
   return true;

@@ -53,20 +53,21 @@ NodeId node_id_of(const std::string& address) noexcept {
   return NodeId(mark == 0 ? 1 : mark);
 }
 
-Incarnation with_meeting(Incarnation random, Meeting meeting) noexcept {
-  const bool direct = meeting == Meeting::direct;
+Incarnation with_discovery(Incarnation random, DiscoveryMode discovery) noexcept {
+  const bool direct = discovery == DiscoveryMode::direct;
   random.low = direct ? (random.low & ~direct_mask) | direct_marker : random.low | 1U;
   return random;
 }
 
-Meeting meeting_of(const Incarnation& incarnation) noexcept {
-  return (incarnation.low & direct_mask) == direct_marker ? Meeting::direct : Meeting::transitive;
+DiscoveryMode discovery_of(const Incarnation& incarnation) noexcept {
+  return (incarnation.low & direct_mask) == direct_marker ? DiscoveryMode::direct
+                                                          : DiscoveryMode::transitive;
 }
 
 Acquaintances::Acquaintances(Acquaintance self, const std::vector<std::string>& contacts,
                              const DialOptions& dial, std::size_t mesh_max)
     : self_(std::move(self)),
-      meeting_(dial.meeting),
+      discovery_(dial.discovery),
       mesh_max_(mesh_max),
       encrypts_(dial.encrypts) {
   ASPEN_ASSERT(self_.address.empty() || self_.id == node_id_of(self_.address).value);
@@ -314,22 +315,26 @@ void Acquaintances::check_refusal(Known& known) {
 }
 
 // While a node is doubted, the verdict of the cluster is awaited.
-void Acquaintances::check_reach(Known& known, Instant now, Duration silence_max) {
+void Acquaintances::check_reach(Known& known, Instant now, Duration failure_timeout) {
   ASPEN_ASSERT(!known.linked && !known.given_up);
   if (!wanted(known, now)) return known.missed_since.reset();
   if (!known.missed_since) known.missed_since = now;
-  if (now - *known.missed_since >= std::min(refusal_grace, silence_max / 2)) check_refusal(known);
-  if (known.unreachable || known.node.doubted || now - *known.missed_since <= silence_max) return;
+  if (now - *known.missed_since >= std::min(refusal_grace, failure_timeout / 2))
+    check_refusal(known);
+  if (known.unreachable || known.node.doubted || now - *known.missed_since <= failure_timeout)
+    return;
   known.unreachable = true;
   gone_.push_back({known.peer(), Gone::Why::unreachable, false});
 }
 
-bool Acquaintances::missed(const Known& known, Instant now, Duration silence_max) const noexcept {
+bool Acquaintances::missed(const Known& known, Instant now,
+                           Duration failure_timeout) const noexcept {
   if (!wanted(known, now)) return false;
-  return now - known.seen > (known.parting ? std::min(farewell_max, silence_max) : silence_max);
+  return now - known.seen >
+         (known.parting ? std::min(farewell_max, failure_timeout) : failure_timeout);
 }
 
-std::vector<Acquaintance> Acquaintances::review(Instant now, Duration silence_max) {
+std::vector<Acquaintance> Acquaintances::review(Instant now, Duration failure_timeout) {
   std::vector<Acquaintance> doubted;
   count_confined();
   if (std::exchange(changed_, false)) draw_circle(now);
@@ -337,14 +342,14 @@ std::vector<Acquaintance> Acquaintances::review(Instant now, Duration silence_ma
     if (known.linked || known.given_up) continue;
     Acquaintance& node = known.node;
     // Nobody else would answer for it.
-    const bool alone = !known.shared() || meeting_ == Meeting::direct;
-    if (!node.doubted && missed(known, now, silence_max)) {
+    const bool alone = !known.shared() || discovery_ == DiscoveryMode::direct;
+    if (!node.doubted && missed(known, now, failure_timeout)) {
       node.doubted = true;
       known.doubted_since = now;
       if (!alone) doubted.push_back(node);
     }
-    check_reach(known, now, silence_max);
-    const Duration answered_after = alone ? Duration::zero() : silence_max / 4;
+    check_reach(known, now, failure_timeout);
+    const Duration answered_after = alone ? Duration::zero() : failure_timeout / 4;
     if (node.doubted && now - known.doubted_since >= answered_after) give_up(known);
   }
   std::erase_if(known_, [&](const auto& entry) {
@@ -439,7 +444,7 @@ Config Acquaintances::config(Instant now) const {
 }
 
 std::optional<DialRefusal> Acquaintances::refusal_of(const std::string& learned) const {
-  if (meeting_ != Meeting::automatic) return std::nullopt;
+  if (discovery_ != DiscoveryMode::automatic) return std::nullopt;
   Dialler self{self_.address, encrypts_};
   for (const Contact& each : contacts_) {
     if (each.self) continue;
@@ -465,7 +470,7 @@ std::string Acquaintances::why_undialled() const {
 
 bool Acquaintances::confined(NodeId id) const noexcept {
   const auto known = known_.find(id);
-  return meeting_ == Meeting::direct || known == known_.end() || known->second.confined();
+  return discovery_ == DiscoveryMode::direct || known == known_.end() || known->second.confined();
 }
 
 bool Acquaintances::near(NodeId id) const noexcept {

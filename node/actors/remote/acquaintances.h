@@ -53,14 +53,14 @@ inline constexpr Duration forgotten_after = std::chrono::minutes(10);
 // How long a link is kept that nobody uses, unless the node is near.
 inline constexpr Duration idle_link_max = std::chrono::seconds(10);
 
-enum class Meeting : std::uint8_t {
+enum class DiscoveryMode : std::uint8_t {
   transitive,  // nodes tell each other of those that they know: all find each other
   direct,      // this node is linked with its peers, and with those whose peer it is
   automatic,   // transitive, but a gossiped address is not dialled beside a tunnel or a pin
 };
 
 struct DialOptions {
-  Meeting meeting = Meeting::automatic;
+  DiscoveryMode discovery = DiscoveryMode::automatic;
   bool encrypts = false;                 // the transport, on every connection
   std::vector<std::string> pinned = {};  // contacts whose key the transport checks
 };
@@ -70,8 +70,8 @@ struct NodeInfo {
     connected,    // there is a link; also this node itself
     connecting,   // there is none: messages wait for one
     idle,         // in a cluster beyond mesh_max: it is alive, and no link is needed
-    unreachable,  // others reach it, but this node has not for silence_max
-    down,         // it has stopped, or no node has reached it for silence_max
+    unreachable,  // others reach it, but this node has not for failure_timeout
+    down,         // it has stopped, or no node has reached it for failure_timeout
   };
   std::string name;
   std::string address;  // empty if it has none
@@ -84,8 +84,8 @@ struct NodeInfo {
 // A node's incarnation names its mode, so the mode arrives with every handshake and every account,
 // also through nodes of 0.5.0. Their incarnations all mean transitive, as an automatic node's
 // does.
-[[nodiscard]] Incarnation with_meeting(Incarnation random, Meeting meeting) noexcept;
-[[nodiscard]] Meeting meeting_of(const Incarnation& incarnation) noexcept;
+[[nodiscard]] Incarnation with_discovery(Incarnation random, DiscoveryMode discovery) noexcept;
+[[nodiscard]] DiscoveryMode discovery_of(const Incarnation& incarnation) noexcept;
 
 class Acquaintances {
  public:
@@ -108,7 +108,7 @@ class Acquaintances {
                 const DialOptions& dial, std::size_t mesh_max);
 
   [[nodiscard]] const Acquaintance& self() const noexcept { return self_; }
-  [[nodiscard]] Meeting meeting() const noexcept { return meeting_; }
+  [[nodiscard]] DiscoveryMode discovery() const noexcept { return discovery_; }
 
   // ---- what is heard of others
   // News is to be passed on; what is outdated, to be answered with account_of().
@@ -141,7 +141,7 @@ class Acquaintances {
   };
   [[nodiscard]] std::vector<Gone> take_gone() { return std::exchange(gone_, {}); }
   // To be called every review_interval(). Gives accounts of those that are doubted from now on.
-  [[nodiscard]] std::vector<Acquaintance> review(Instant now, Duration silence_max);
+  [[nodiscard]] std::vector<Acquaintance> review(Instant now, Duration failure_timeout);
   [[nodiscard]] Duration review_interval() const noexcept;
 
   // ---- links
@@ -166,7 +166,7 @@ class Acquaintances {
   // Whether this node passes on to it what others have said.
   [[nodiscard]] bool on_circle(NodeId id) const noexcept;
   [[nodiscard]] bool mesh() const noexcept {
-    return meeting_ == Meeting::direct || known_.size() < mesh_max_ + confined_count_;
+    return discovery_ == DiscoveryMode::direct || known_.size() < mesh_max_ + confined_count_;
   }
   [[nodiscard]] std::string name_of(NodeId id) const;
   // That incarnation is there, as far as anybody knows.
@@ -219,7 +219,7 @@ class Acquaintances {
 
     [[nodiscard]] PeerId peer() const noexcept { return {NodeId(node.id), node.incarnation}; }
     [[nodiscard]] bool confined() const noexcept {
-      return stream_only || meeting_of(node.incarnation) == Meeting::direct;
+      return stream_only || discovery_of(node.incarnation) == DiscoveryMode::direct;
     }
     // Other nodes know it, and can dial it.
     [[nodiscard]] bool shared() const noexcept { return !node.address.empty() && !confined(); }
@@ -235,8 +235,9 @@ class Acquaintances {
   void add_known(Known known);
   void start_anew(Known& known, const Incarnation& incarnation);
   void give_up(Known& known);
-  void check_reach(Known& known, Instant now, Duration silence_max);
-  [[nodiscard]] bool missed(const Known& known, Instant now, Duration silence_max) const noexcept;
+  void check_reach(Known& known, Instant now, Duration failure_timeout);
+  [[nodiscard]] bool missed(const Known& known, Instant now,
+                            Duration failure_timeout) const noexcept;
   [[nodiscard]] bool wanted(const Known& known, Instant now) const noexcept;
   void change() noexcept;
   void count_confined() noexcept;
@@ -245,7 +246,7 @@ class Acquaintances {
   [[nodiscard]] std::uint64_t wanted_sum(Instant now) const noexcept;
 
   Acquaintance self_;
-  const Meeting meeting_;
+  const DiscoveryMode discovery_;
   const std::size_t mesh_max_;
   const bool encrypts_;
   std::map<NodeId, Known> known_;

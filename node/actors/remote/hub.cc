@@ -74,7 +74,7 @@ void Hub::batch_end(Ctx& context) noexcept {
 }
 
 void Hub::on(HubTick&&, Ctx& context) noexcept {
-  board_.on_tick(options_.silence_max);
+  board_.on_tick(options_.failure_timeout);
   search_again(context.now());
   meet_contacts(context);
 }

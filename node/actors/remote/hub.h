@@ -87,7 +87,7 @@ class Witness final : public actor::Actor<Witness, Watch, ActorEnded> {
 
 struct HubOptions {
   cluster::NodeServerOptions links;
-  Duration silence_max = std::chrono::seconds(10);
+  Duration failure_timeout = std::chrono::seconds(10);
   Duration linger{};
 };
 

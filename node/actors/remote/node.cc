@@ -15,8 +15,8 @@ cluster::NodeMemory memory_of(const NodeOptions& options, Entropy& entropy) {
   memory.identity.cluster = cluster_of_actors;
   memory.identity.self.id =
       options.address.empty() ? NodeId(entropy.u64() | 1U) : node_id_of(options.address);
-  memory.identity.self.incarnation =
-      with_format(with_meeting({entropy.u64(), entropy.u64()}, options.meeting), options.format);
+  memory.identity.self.incarnation = with_format(
+      with_discovery({entropy.u64(), entropy.u64()}, options.discovery), options.format);
   memory.identity.name = options.name;
   memory.client_address = options.address;
   return memory;
@@ -35,7 +35,7 @@ Node::Node(NodeDeps deps, NodeOptions options)
       memory_(memory_of(options_, deps.entropy)),
       board_(memory_.identity.self,
              Acquaintances(card_of(memory_.identity, options_), options_.peers,
-                           {options_.meeting, deps.transport_encrypts, options_.pinned_peers},
+                           {options_.discovery, deps.transport_encrypts, options_.pinned_peers},
                            options_.mesh_max),
              {options_.limits, options_.on_event, options_.on_undelivered}, deps.log) {
   connect_handlers();
@@ -73,7 +73,7 @@ Result<void> Node::start(actor::System& system, std::size_t worker) {
     if (!valid_address(peer)) return fail(Code::invalid_argument, "peer address must be host:port");
   }
   HubOptions hub;
-  hub.silence_max = options_.silence_max;
+  hub.failure_timeout = options_.failure_timeout;
   hub.linger = options_.linger;
   hub.links.timing = options_.timing;
   hub.links.listen_address =

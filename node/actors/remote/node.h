@@ -10,10 +10,10 @@
 //   const auto counter = node.find<ProtocolOf<Counter>>("counter");      here
 //   counter->tell(Add{42});
 //
-// The ref is one like any other: context.ask, watch and when_room, asking() and process groups work
-// on it. Messages declare nothing, or their fields in one line (fields.h). What is told arrives
-// once and in order, through lost links too, or is reported to on_undelivered; what is asked is
-// answered.
+// The ref is one like any other: context.ask, watch and wait_for_capacity, scatter_gather() and
+// process groups work on it. Messages declare nothing, or their fields in one line (fields.h). What
+// is told arrives once and in order, through lost links too, or is reported to on_undelivered; what
+// is asked is answered.
 //
 // Owner: the program; it outlives the System that it is started in, and so do the NodeDeps.
 // Threads: any, but for the constructor and start(). actors/tcp_node has all of it in one object.
@@ -34,10 +34,6 @@
 
 namespace aspen::remote {
 
-using DiscoveryMode = Meeting;
-using UndeliveredEvent = UndeliveredNote;
-
-// A union gives an option a second name.
 struct NodeOptions {
   std::string name;  // for people: in events, and to find `actor@name`
   // host:port at which other nodes reach this one. No two nodes have the same. Empty: none can, and
@@ -45,23 +41,17 @@ struct NodeOptions {
   std::string address = {};
   std::string listen_address = {};      // empty: the same
   std::vector<std::string> peers = {};  // addresses; one of a running cluster is enough
-  union {
-    Meeting meeting = Meeting::automatic;
-    DiscoveryMode discovery;
-  };
+  DiscoveryMode discovery = DiscoveryMode::automatic;
   // So many nodes are linked with each other. Of more, each is linked with some ten, and for a
   // while with those that its actors speak with. All nodes have to agree on it.
   std::size_t mesh_max = 64;
   // A node that is away for so long is given up: what waited for it is answered and reported.
-  union {
-    Duration silence_max = std::chrono::seconds(10);
-    Duration failure_timeout;
-  };
+  Duration failure_timeout = std::chrono::seconds(10);
   SessionLimits limits = {};
   // Both are called on the thread of the transport, and must not block. Without the second there
   // are lines in the log.
   std::function<void(const NodeEvent&)> on_event = {};
-  std::function<void(const UndeliveredNote&)> on_undelivered = {};
+  std::function<void(const UndeliveredEvent&)> on_undelivered = {};
   cluster::LinkTiming timing = {};
   // When its System stops, the node waits up to this long for other nodes to acknowledge what was
   // sent to them. What is left then is reported to on_undelivered.
@@ -107,10 +97,10 @@ class Node {
 
   // A stream that the program brings, such as a pipe to a child process, becomes the link to the
   // node at its other end, which is to accept() it. `make` is called on the thread of the
-  // transport, where the stream is used. Events tell what becomes of it: after `cut` another one
-  // may be brought, and nothing is lost in between. Precondition: started. Possible errors:
-  // invalid_argument (the node has no secret: certificates do not cover such a stream), overloaded,
-  // not_found (the System has stopped).
+  // transport, where the stream is used. Events tell what becomes of it: after `disconnected`
+  // another one may be brought, and nothing is lost in between. Precondition: started. Possible
+  // errors: invalid_argument (the node has no secret: certificates do not cover such a stream),
+  // overloaded, not_found (the System has stopped).
   using MakeStream = std::function<Result<std::unique_ptr<Stream>>()>;
   Result<void> connect(MakeStream make) {
     return bring({std::move(make), cluster::LinkRole::dialler});

@@ -17,15 +17,12 @@ namespace aspen::remote {
 
 struct NodeEvent {
   enum class Kind : std::uint8_t {
-    opened,   // a stream to or from that address
-    proven,   // the other side knows the secret
-    ready,    // messages go both ways; after `cut` where they had stopped
-    cut,      // there is no link: messages wait for the next one
-    gone,     // what waited was given up; its actors have left their groups
-    refused,  // by either side; text says why
-    authenticated = proven,
-    disconnected = cut,
-    down = gone,
+    opened,         // a stream to or from that address
+    authenticated,  // the other side knows the secret
+    ready,          // messages go both ways; after `disconnected` where they had stopped
+    disconnected,   // there is no link: messages wait for the next one
+    down,           // what waited was given up; its actors have left their groups
+    refused,        // by either side; text says why
   };
   Kind kind = Kind::opened;
   std::string node;  // its name; empty if it is not known yet

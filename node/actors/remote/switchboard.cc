@@ -93,7 +93,10 @@ void Switchboard::on_links_lost() noexcept {
     if (!session->linked()) continue;
     const NodeId id = session->peer().id;
     acquaintances_.set_linked(id, false, now());
-    emit({NodeEvent::Kind::cut, acquaintances_.name_of(id), {}, "this node's links have failed"});
+    emit({NodeEvent::Kind::disconnected,
+          acquaintances_.name_of(id),
+          {},
+          "this node's links have failed"});
     session->on_unlinked();
   }
 }
@@ -159,7 +162,7 @@ void Switchboard::part_with_gone() {
   using Why = Acquaintances::Gone::Why;
   for (const Acquaintances::Gone& gone : acquaintances_.take_gone()) {
     const bool restarted = gone.why == Why::started_anew;
-    const char* why = "the actor's node was unreachable for silence_max";
+    const char* why = "the actor's node was unreachable for failure_timeout";
     if (restarted) why = "the actor's node has restarted";
     if (gone.why == Why::stopped) why = "the actor's node was stopped";
     const bool alive = gone.why == Why::unreachable;
@@ -173,7 +176,7 @@ void Switchboard::part_with_gone() {
       alive ? directory_.suspend(session) : directory_.forget(session);
     }
     if (restarted) reinstate_current_session(gone.peer.id);
-    if (!gone.told) emit({NodeEvent::Kind::gone, acquaintances_.name_of(gone.peer.id), {}, why});
+    if (!gone.told) emit({NodeEvent::Kind::down, acquaintances_.name_of(gone.peer.id), {}, why});
   }
 }
 
@@ -194,7 +197,7 @@ void Switchboard::on_link_event(const cluster::NodeEvent& event) {
     case Of::opened:
       return emit({NodeEvent::Kind::opened, name, event.address, {}});
     case Of::authenticated:
-      return emit({NodeEvent::Kind::proven, name, event.address, {}});
+      return emit({NodeEvent::Kind::authenticated, name, event.address, {}});
     case Of::ready:
       // Since it proved itself somebody may have told of its former incarnation.
       acquaintances_.welcome(event.peer, name, now());
@@ -202,7 +205,7 @@ void Switchboard::on_link_event(const cluster::NodeEvent& event) {
       return on_linked(event.peer);
     case Of::disconnected:
       acquaintances_.set_linked(event.peer.id, false, now());
-      emit({NodeEvent::Kind::cut, name, event.address, event.text});
+      emit({NodeEvent::Kind::disconnected, name, event.address, event.text});
       return on_unlinked(event);
     case Of::refused:
       return on_refused(event, name);
@@ -278,7 +281,7 @@ void Switchboard::need(Session& session) {
   acquaintances_.need(session.peer().id, now());
 }
 
-void Switchboard::check_session(Session& session, Duration silence_max) {
+void Switchboard::check_session(Session& session, Duration failure_timeout) {
   session.on_tick();
   const NodeId id = session.peer().id;
   if (session.linked()) {
@@ -287,23 +290,24 @@ void Switchboard::check_session(Session& session, Duration silence_max) {
   }
   if (!session.living() || !session.waits()) return session.rest(now());
   acquaintances_.need(id, now());
-  const Duration patience = session.parting() ? std::min(farewell_max, silence_max) : silence_max;
+  const Duration patience =
+      session.parting() ? std::min(farewell_max, failure_timeout) : failure_timeout;
   if (now() - session.unlinked_since() <= patience) return;
   end_life(session, Session::End::silent,
            session.parting() ? "the actor's node was stopped"
-                             : "the actor's node was unreachable for silence_max");
+                             : "the actor's node was unreachable for failure_timeout");
 }
 
-void Switchboard::on_tick(Duration silence_max) {
+void Switchboard::on_tick(Duration failure_timeout) {
   const std::vector<Session*> busy = busy_;
-  for (Session* const session : busy) check_session(*session, silence_max);
+  for (Session* const session : busy) check_session(*session, failure_timeout);
   std::erase_if(busy_, [](Session* session) {
     return !session->linked() && (!session->living() || !session->waits());
   });
   if (!heard_.nodes.empty()) spread(std::exchange(heard_, {}));
   if (now() >= next_review_) {
     next_review_ = now() + acquaintances_.review_interval();
-    std::vector<Acquaintance> doubted = acquaintances_.review(now(), silence_max);
+    std::vector<Acquaintance> doubted = acquaintances_.review(now(), failure_timeout);
     if (!doubted.empty()) spread(Met{std::move(doubted)});
     for (const Acquaintances::Undialled& node : acquaintances_.take_undialled()) {
       log_.warn(component, node.why, {{"node", node.name}});
@@ -312,7 +316,7 @@ void Switchboard::on_tick(Duration silence_max) {
     part_with_gone();
     revive_parted();
   }
-  if (now() < next_sum_ || acquaintances_.meeting() == Meeting::direct) return;
+  if (now() < next_sum_ || acquaintances_.discovery() == DiscoveryMode::direct) return;
   next_sum_ = now() + sum_interval;
   std::vector<Session*> near;
   std::ranges::copy_if(busy_, std::back_inserter(near), [this](const Session* each) {
@@ -382,7 +386,8 @@ void Switchboard::on_met(Session& session, const Met& met) {
   Met answer;
   for (const Acquaintance& node : met.nodes) {
     const bool between_two = node.id == session.peer().id.value || node.id == self_.id.value;
-    if (!between_two && (confined || meeting_of(node.incarnation) == Meeting::direct)) continue;
+    if (!between_two && (confined || discovery_of(node.incarnation) == DiscoveryMode::direct))
+      continue;
     if (!between_two && !node.address.empty()) acquaintances_.vouch_for(NodeId(node.id));
     switch (acquaintances_.hear(node, now())) {
       case Acquaintances::Heard::known:
@@ -472,7 +477,7 @@ void Switchboard::on_life_ended(Session& session) {
 void Switchboard::on_undelivered(Session& session, const Undelivered& what) {
   ASPEN_ASSERT(what.error.code != Code::ok);
   undelivered_ += what.count;
-  const UndeliveredNote note{acquaintances_.name_of(session.peer().id), what};
+  const UndeliveredEvent note{acquaintances_.name_of(session.peer().id), what};
   if (options_.on_undelivered) return options_.on_undelivered(note);
   log_.warn(
       component, "messages to actors of another node were not delivered",

@@ -36,7 +36,7 @@ inline constexpr wire::CastType cast_actors = 16;
 [[nodiscard]] Incarnation with_format(Incarnation random, Format format) noexcept;
 [[nodiscard]] Format format_of(const Incarnation& incarnation) noexcept;
 
-struct UndeliveredNote {
+struct UndeliveredEvent {
   std::string node;
   Undelivered what;
 };
@@ -44,7 +44,7 @@ struct UndeliveredNote {
 struct SwitchboardOptions {
   SessionLimits limits;
   std::function<void(const NodeEvent&)> on_event;
-  std::function<void(const UndeliveredNote&)> on_undelivered;
+  std::function<void(const UndeliveredEvent&)> on_undelivered;
 };
 
 class Switchboard final : public SessionOwner, public RefPort {
@@ -73,7 +73,7 @@ class Switchboard final : public SessionOwner, public RefPort {
   // This node stops: whoever waits for others is told.
   void stop();
   // Time has passed; who was silent for longer than that is given up.
-  void on_tick(Duration silence_max);
+  void on_tick(Duration failure_timeout);
   void on_actor_ended(std::uint64_t id);
   [[nodiscard]] std::vector<AddressBook::New> take_new_actors() { return book_.take_new(); }
   // Tells others what has changed here.
@@ -118,7 +118,7 @@ class Switchboard final : public SessionOwner, public RefPort {
   void on_refused(const cluster::NodeEvent& event, const std::string& name);
   void add_busy(Session& session);
   void end_life(Session& session, Session::End end, const char* why);
-  void check_session(Session& session, Duration silence_max);
+  void check_session(Session& session, Duration failure_timeout);
   // Those whose node was heard of again need no link for that.
   void revive_parted();
   void reinstate_current_session(NodeId id);

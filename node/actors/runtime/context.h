@@ -25,7 +25,7 @@ using RefTo = Ref<ProtocolOf<A>>;
 // Why a watch has fired.
 enum class EndReason : std::uint8_t {
   terminated,   // the actor has ended for good, or its node has stopped or restarted
-  unreachable,  // its node has not answered for silence_max: the actor may still be running
+  unreachable,  // its node has not answered for failure_timeout: the actor may still be running
 };
 
 // Those that speak P.
@@ -111,7 +111,7 @@ class Context {
   // When a child is restarted, so are these others: they are stopped in reverse order of their
   // start, and all are started again when the back-off is over. One that does not stop by its
   // deadline makes this actor fail. Those that are temporary end for good. Holds for this instance.
-  void restart_children(Together which) const noexcept { cell_.restart_children(which); }
+  void restart_children(RestartStrategy which) const noexcept { cell_.restart_children(which); }
 
   // Delivers `message` to this actor once `other` has ended for good; a restart is no end. If it
   // has already, or the ref is empty, it comes at once. The next instance of this actor watches
@@ -177,12 +177,8 @@ class Context {
   // Possible errors: overloaded (too many requests are open), not_found, unsupported (`target` is
   // on a node from which nobody tells); the continuation does not run then.
   template <class P, class F>
-  Result<void> when_room(const Ref<P>& target, SaturatedDuration timeout, F continuation) const;
-  template <class P, class F>
   Result<void> wait_for_capacity(const Ref<P>& target, SaturatedDuration timeout,
-                                 F continuation) const {
-    return when_room(target, timeout, std::move(continuation));
-  }
+                                 F continuation) const;
 
   // Delivers `message` to this actor after `delay`, or every `period` from now on. Keep the handle:
   // destroying it cancels. It must not outlive the actor. All timers of an instance end with it. If

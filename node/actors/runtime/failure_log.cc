@@ -16,9 +16,10 @@ SystemOptions with_failure_log(SystemOptions options, std::function<void(const s
     };
   }
   if (!options.on_failure) {
-    options.on_failure = [log](const FailureNote& note) {
+    options.on_failure = [log](const FailureEvent& note) {
       log("actor " + (note.name.empty() ? std::string(note.type) : note.name) +
-          (note.remedy == Remedy::restart ? " is being restarted: " : " will not be restarted: ") +
+          (note.directive() == Directive::restart ? " is being restarted: "
+                                                  : " will not be restarted: ") +
           (note.error.code == Code::ok ? "the actor stopped" : note.error.what));
     };
   }

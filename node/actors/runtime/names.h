@@ -16,8 +16,6 @@ using actor::Description;
 using actor::Directive;
 using actor::EndReason;
 using actor::FailureEvent;
-using actor::FailureNote;
-using actor::home_of_parent;
 using actor::Inspection;
 using actor::next_worker;
 using actor::OverflowStrategy;
@@ -30,16 +28,12 @@ using actor::Recipient;
 using actor::Ref;
 using actor::RefTo;
 using actor::Registry;
-using actor::Remedy;
 using actor::Responder;
 using actor::Restart;
 using actor::RestartStrategy;
 using actor::System;
 using actor::SystemOptions;
 using actor::TimerHandle;
-using actor::Together;
 using actor::UnhandledEvent;
-using actor::UnhandledNote;
-using actor::WhenFull;
 
 }  // namespace aspen

@@ -18,30 +18,22 @@ enum class Restart : std::uint8_t {
 };
 
 // Which children of an actor are started anew when one of them is.
-enum class Together : std::uint8_t {
-  one,    // that one alone
-  all,    // all: each works with the state of the others
-  later,  // and those that were started after it: they were made of it
-  one_for_one = one,
-  one_for_all = all,
-  rest_for_one = later,
+enum class RestartStrategy : std::uint8_t {
+  one_for_one,   // that one alone
+  one_for_all,   // all: each works with the state of the others
+  rest_for_one,  // and those that were started after it: they were made of it
 };
-using RestartStrategy = Together;
 
 // Whom a full mailbox or queue turns away. The sender of a message learns of it at once, that of a
 // request by its answer: overloaded.
-enum class WhenFull : std::uint8_t {
-  refuse_new,
+enum class OverflowStrategy : std::uint8_t {
+  reject_new,
   // Of the lowest priority that waits; a message of a still lower one is turned away itself.
-  refuse_oldest,
-  reject_new = refuse_new,
-  drop_oldest = refuse_oldest,
+  drop_oldest,
 };
-using OverflowStrategy = WhenFull;
 
 // Where an actor lives, instead of the number of a worker.
-inline constexpr std::size_t home_of_parent = SIZE_MAX;
-inline constexpr std::size_t parent_thread = home_of_parent;
+inline constexpr std::size_t parent_thread = SIZE_MAX;
 inline constexpr std::size_t next_worker = SIZE_MAX - 1;  // each in turn
 // A thread that it shares with its children alone, unless they have a worker of their own: for an
 // actor that blocks. At most limits::workers_max threads, these and the workers, are alive.
@@ -54,11 +46,11 @@ struct ChildOptions {
   Restart restart = Restart::permanent;
   // At most limits::mailbox_messages_max; at least 1.
   std::size_t mailbox_capacity = limits::mailbox_messages_default;
-  // With refuse_oldest the mailbox keeps the newest messages. Other threads are refused
+  // With drop_oldest the mailbox keeps the newest messages. Other threads are refused
   // nevertheless while as many again wait for the actor to look at them.
-  WhenFull when_full = WhenFull::refuse_new;
+  OverflowStrategy when_full = OverflowStrategy::reject_new;
   // The home worker, for the actor's whole life; taken modulo the number of workers.
-  std::size_t worker = home_of_parent;
+  std::size_t worker = parent_thread;
   // The supervisor restarts the child up to this often within any window of this length, and fails
   // itself with the child's error when the child ends once more. At most
   // limits::restarts_in_window_max.

@@ -212,12 +212,9 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
     if (options.jobs_per_worker == 0) {
       return fail(Code::invalid_argument, "jobs_per_worker must be at least 1");
     }
-    if (options.burst == 0 || options.pace < Duration::zero()) {
-      return fail(Code::invalid_argument, "burst must be at least 1 and pace must not be negative");
-    }
-    if (!options.has_valid_rate() || (options.rate_limit && options.pace != Duration::zero())) {
-      return fail(Code::invalid_argument,
-                  "rate_limit must be at least 0.000001 jobs per second, and excludes pace");
+    if (options.burst == 0) return fail(Code::invalid_argument, "burst must be at least 1");
+    if (!options.has_valid_rate()) {
+      return fail(Code::invalid_argument, "rate_limit must be at least 0.000001 jobs per second");
     }
     if (options.workers_max > limits::children_max || options.idle_time <= Duration::zero()) {
       return fail(Code::invalid_argument,

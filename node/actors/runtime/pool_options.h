@@ -15,12 +15,10 @@ namespace aspen::actor {
 inline constexpr std::size_t like_pool = SIZE_MAX - 3;
 
 enum class Routing : std::uint8_t {
-  any_free,  // jobs wait together, and the least busy worker takes the next
-  in_turn,   // one worker after the other, whether it is busy or not
-  by_key,    // jobs of one key go to one worker, as long as the number of workers is the same
+  least_busy,   // jobs wait together, and the least busy worker takes the next
+  round_robin,  // one worker after the other, whether it is busy or not
+  by_key,       // jobs of one key go to one worker, as long as the number of workers is the same
   sticky,  // jobs of a key go where others of that key are; if there are none, to any that is free
-  least_busy = any_free,
-  round_robin = in_turn,
 };
 
 struct PoolOptions {
@@ -29,23 +27,20 @@ struct PoolOptions {
   // whenever none has waited for `idle_time`.
   std::size_t workers_max = 0;
   Duration idle_time = std::chrono::seconds(10);
-  Routing routing = Routing::any_free;
+  Routing routing = Routing::least_busy;
   std::size_t jobs_per_worker = 1;  // with a worker at the same time
   std::size_t waiting_max = 1024;   // jobs that no worker has yet; 0: refuse when all are busy
-  WhenFull when_full = WhenFull::refuse_new;
+  OverflowStrategy when_full = OverflowStrategy::reject_new;
   Duration waiting_time_max = std::chrono::hours(1);
   // Then the asker is told timed_out, and the worker counts as free again, or is replaced.
   Duration working_time_max = std::chrono::hours(1);
   bool replace_overdue = false;
-  // Jobs begin so long after each other, on average; `burst` of them may after a pause begin at
-  // once. Zero: without such a limit.
-  Duration pace = Duration::zero();
-  std::size_t burst = 1;
-  std::optional<double> rate_limit = {};  // jobs per second, in place of `pace`
+  std::size_t burst = 1;                  // jobs that may begin at once after a pause
+  std::optional<double> rate_limit = {};  // jobs that begin per second, on average
 
   [[nodiscard]] bool has_valid_rate() const noexcept { return rate_limit.value_or(1) >= 1e-6; }
   [[nodiscard]] Duration interval() const noexcept {
-    if (!rate_limit || !has_valid_rate()) return SaturatedDuration(pace);
+    if (!rate_limit || !has_valid_rate()) return Duration::zero();
     return Duration(static_cast<std::int64_t>(1e9 / *rate_limit));
   }
 };

@@ -115,7 +115,7 @@ class RemoteTarget {
   // that they would get. Possible errors: as await_end().
   virtual Result<void> await_room(Responder<void>&& responder) noexcept {
     static_cast<void>(responder);
-    return aspen::fail(Code::unsupported, "this remote actor does not support when_room()");
+    return aspen::fail(Code::unsupported, "this remote actor does not support wait_for_capacity()");
   }
 };
 

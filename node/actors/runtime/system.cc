@@ -119,9 +119,9 @@ Result<std::size_t> System::place(std::size_t wanted, const Worker& home) {
     for (std::size_t i = options_.workers; i < homes_.size(); ++i)
       used += homes_[i].taken > 0 ? 1U : 0U;
     ASPEN_ASSERT(used <= limits::workers_max);
-    wanted = used + spare_threads < limits::workers_max ? own_thread : home_of_parent;
+    wanted = used + spare_threads < limits::workers_max ? own_thread : parent_thread;
   }
-  if (wanted == home_of_parent) return home.number();
+  if (wanted == parent_thread) return home.number();
   if (wanted == next_worker) return next_worker_++ % options_.workers;
   if (wanted != own_thread) return wanted % options_.workers;
   ASPEN_ASSERT(homes_.size() >= options_.workers);
@@ -330,7 +330,7 @@ void System::root_ended(const std::optional<Error>& error) noexcept {
   on_root_ended();
 }
 
-void System::note_failure(const Address& child, FailureNote note) noexcept {
+void System::note_failure(const Address& child, FailureEvent note) noexcept {
   {
     const ThreadLockGuard guard(lock_);
     Entry& entry = entries_[static_cast<const Cell*>(child.endpoint)->number()];
@@ -357,7 +357,7 @@ void System::note_exception(const Cell& cell, const char* what) noexcept {
 void System::note_unhandled(const Cell* cell, const Cell::Counts& messages) noexcept {
   ASPEN_ASSERT(!messages.empty());
   if (!options_.on_unhandled) return;
-  UnhandledNote note;
+  UnhandledEvent note;
   if (cell != nullptr) {
     const ThreadLockGuard guard(lock_);
     const Entry& entry = entries_[cell->number()];

@@ -30,28 +30,25 @@ namespace aspen::actor {
 
 // A child failed, or ended although it is permanent. It is started again after `delay`, or its
 // supervisor fails with it.
-enum class Remedy : std::uint8_t { restart, escalate };
-using Directive = Remedy;
-struct FailureNote {
+enum class Directive : std::uint8_t { restart, escalate };
+struct FailureEvent {
   std::string name;  // empty if unnamed
   std::string_view type;
   Error error;  // Code::ok: it stopped
-  Remedy remedy = Remedy::restart;
+  Directive action = Directive::restart;
   Duration delay{};
-  [[nodiscard]] Directive directive() const noexcept { return remedy; }
+  [[nodiscard]] Directive directive() const noexcept { return action; }
 };
-using FailureEvent = FailureNote;
 
 // Messages that an actor had not handled when it ended for good. Their senders were told that it
 // takes them, and hear nothing more; requests are answered shutting_down instead.
-struct UnhandledNote {
+struct UnhandledEvent {
   // Of the actor; empty if it was gone when they arrived.
   std::string name;
   std::string_view type;
   std::string_view message;  // its type
   std::uint64_t count = 0;
 };
-using UnhandledEvent = UnhandledNote;
 
 struct SystemOptions {
   std::size_t workers = 1;  // 1 to limits::workers_max
@@ -60,11 +57,11 @@ struct SystemOptions {
   // stopped already. Called once, on a worker's thread.
   std::function<void(Error)> on_give_up = {};
   // Called on a worker's thread; seldom, as restarts are bounded and have their back-off.
-  std::function<void(const FailureNote&)> on_failure = {};
+  std::function<void(const FailureEvent&)> on_failure = {};
   // An actor of that type has thrown: its failure follows. Called on a worker's thread.
   std::function<void(std::string_view type, const char* what)> on_exception = {};
   // Called on a worker's thread, once for each type of message. Context::drain() leaves none.
-  std::function<void(const UnhandledNote&)> on_unhandled = {};
+  std::function<void(const UnhandledEvent&)> on_unhandled = {};
 };
 
 // One line of what an operator sees; counts since the actor was spawned.
@@ -182,7 +179,7 @@ class System {
   // The actor is gone; on its worker's thread.
   void release(Cell& cell) noexcept;
   // A supervisor has decided; on its worker's thread. `note` lacks the child's names.
-  void note_failure(const Address& child, FailureNote note) noexcept;
+  void note_failure(const Address& child, FailureEvent note) noexcept;
   // On its worker's thread.
   void note_exception(const Cell& cell, const char* what) noexcept;
   // On its worker's thread. `cell`: whose they were; null if that is not known any more.

@@ -47,7 +47,7 @@ class MachineClock final : public Clock {
   ASPEN_ASSERT(options.system.workers <= limits::workers_max);
   options.system.seed = std::random_device()();
   options.hang_after = hang_after_default;
-  options.on_hang = [](const HangNote& note) {
+  options.on_hang = [](const HangEvent& note) {
     const std::string who = note.name.empty() ? std::string(note.type) : note.name;
     std::fprintf(stderr, "actor %s: a handler has not returned for %.0f s\n", who.c_str(),
                  std::chrono::duration<double>(note.time).count());

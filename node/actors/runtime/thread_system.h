@@ -22,12 +22,11 @@
 namespace aspen::actor {
 
 // A handler that does not return, and what its actor keeps from running.
-struct HangNote {
+struct HangEvent {
   std::string name;  // of the actor; empty if unnamed
   std::string_view type;
   Duration time;  // since it was first seen
 };
-using HangEvent = HangNote;
 
 struct ThreadOptions {
   SystemOptions system = {};
@@ -43,7 +42,7 @@ struct ThreadOptions {
   // How long a handler may take, unless its actor's options say otherwise. Zero: nobody looks.
   Duration hang_after = Duration::zero();
   // Called once for each such handler, on a thread of its own, up to a quarter later.
-  std::function<void(const HangNote&)> on_hang = {};
+  std::function<void(const HangEvent&)> on_hang = {};
 };
 
 // The time of this machine, since its start.
@@ -99,7 +98,7 @@ class ThreadSystem final : public System {
   Duration spin_;
   std::function<void()> on_stuck_;
   const Duration hang_after_;
-  std::function<void(const HangNote&)> on_hang_;
+  std::function<void(const HangEvent&)> on_hang_;
   std::unique_ptr<Signals> signals_;
   // Under the lock of the signals.
   std::vector<std::unique_ptr<Poller>> own_pollers_;

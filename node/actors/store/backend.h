@@ -46,7 +46,7 @@ class Backend {
 
 // Possible errors: those of System::spawn.
 [[nodiscard]] Result<StoreRef> spawn_store(actor::System& system, std::shared_ptr<Backend> backend,
-                                           std::size_t worker = actor::home_of_parent);
+                                           std::size_t worker = actor::parent_thread);
 
 // Whether either branch has an operation of that kind.
 template <class Kind>

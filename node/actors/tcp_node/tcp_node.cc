@@ -12,23 +12,11 @@ namespace {
 
 constexpr Duration actors_stop_deadline = std::chrono::seconds(2);
 
-void apply_node_options(const remote::NodeOptions& from, remote::NodeOptions& to) {
-  using Options = remote::NodeOptions;
-  const auto apply = [&, defaults = Options()](auto... member) {
-    ((from.*member != defaults.*member ? void(to.*member = from.*member) : void()), ...);
-  };
-  apply(&Options::listen_address, &Options::meeting, &Options::mesh_max, &Options::silence_max,
-        &Options::limits, &Options::timing, &Options::linger, &Options::format,
-        &Options::insecure_peers, &Options::pinned_peers);
-  if (from.on_event) to.on_event = from.on_event;
-  if (from.on_undelivered) to.on_undelivered = from.on_undelivered;
-}
-
 remote::NodeOptions options_of(TcpNodeOptions& options) {
-  options.others.name = std::move(options.name);
-  options.others.address = std::move(options.address);
-  options.others.peers = std::move(options.peers);
-  return std::move(options.others);
+  options.node.name = std::move(options.name);
+  options.node.address = std::move(options.address);
+  options.node.peers = std::move(options.peers);
+  return std::move(options.node);
 }
 
 actor::ThreadOptions threads_of(TcpNodeOptions& options, tcp::TcpTransport& transport) {
@@ -45,12 +33,12 @@ bool transport_authenticates(const TcpNodeOptions& options) {
 // A node that speaks only ractor's protocol needs no secret: it gets one that no other node has.
 Result<void> check_secret(TcpNodeOptions& options) {
   const bool ractor_only = options.ractor.start && options.address.empty() &&
-                           options.peers.empty() && options.others.listen_address.empty();
+                           options.peers.empty() && options.node.listen_address.empty();
   if (options.secret.empty() && ractor_only) {
     options.secret.resize(tls::secret_bytes_min);
     platform::posix::PosixEntropy().fill(std::as_writable_bytes(std::span(options.secret)));
   }
-  const bool optional = transport_authenticates(options) || options.others.insecure_peers;
+  const bool optional = transport_authenticates(options) || options.node.insecure_peers;
   if (optional && options.secret.empty()) return {};
   if (options.secret.size() < tls::secret_bytes_min) {
     return fail(Code::invalid_argument, "the secret must be at least 16 bytes long");
@@ -95,7 +83,7 @@ TcpNode::TcpNode(std::unique_ptr<tcp::TcpTransport> its_transport, TcpNodeOption
                    {},
                    {},
                    {},
-                   SaturatedDuration(options.others.linger),
+                   SaturatedDuration(options.node.linger),
                    std::move(its_secure)},
       Node({links, authenticator, entropy, log, telemetry, transport_authenticates(options),
             secure != nullptr && options.transport.encrypts},
@@ -108,7 +96,6 @@ TcpNode::~TcpNode() {
 }
 
 Result<std::unique_ptr<TcpNode>> TcpNode::start(TcpNodeOptions options) {
-  apply_node_options(options.node, options.others);
   const Result<void> secret = check_secret(options);
   if (!secret) return tl::unexpected<Error>(secret.error());
   Result<std::unique_ptr<tcp::TcpTransport>> transport = tcp::TcpTransport::create();
@@ -116,7 +103,7 @@ Result<std::unique_ptr<TcpNode>> TcpNode::start(TcpNodeOptions options) {
   Result<std::unique_ptr<Transport>> secure = nullptr;
   if (options.transport.open) secure = options.transport.open(**transport, options);
   if (!secure) return tl::unexpected<Error>(secure.error());
-  const std::string& other = options.others.listen_address;
+  const std::string& other = options.node.listen_address;
   const std::string address = other.empty() ? options.address : other;
   const RactorOption ractor = options.ractor;
   auto node =

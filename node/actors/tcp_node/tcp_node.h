@@ -84,11 +84,10 @@ struct TcpNodeOptions {
   std::string address = {};  // host:port, at which other nodes reach this one; empty: they do not
   std::string secret = {};   // the same on all nodes; 16 bytes or more
   std::vector<std::string> peers = {};
-  remote::NodeOptions others = {};  // but for those above
   actor::SystemOptions system = {};
   TransportOption transport = {};  // mutual_tls(...) or quic_transport(...); by default plain TCP
   RactorOption ractor = {};        // ractor_protocol(...): the node also joins a ractor cluster
-  remote::NodeOptions node = {};   // the same as `others`; what is set here takes precedence
+  remote::NodeOptions node = {};   // its name, address and peers are those above
 };
 
 // Warnings and errors, on stderr.

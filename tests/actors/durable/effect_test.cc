@@ -138,7 +138,7 @@ TEST_F(EffectTest, EndsAsADeadLetterOfWhichTheEntityIsTold) {
   nodes.run_for(1min);
   EXPECT_EQ(text("k"), "7: down");
   const DeadLetter letter = dead_letters().at(0);
-  EXPECT_EQ(letter.kind, MailKind::effect);
+  EXPECT_EQ(letter.kind, MessageKind::effect);
   EXPECT_EQ(letter.text, "Charge(7)");
   EXPECT_EQ(message_as<Charge>(letter).value().cents, 7);
   EXPECT_EQ(code_of(message_as<Do>(letter)), Code::invalid_argument);

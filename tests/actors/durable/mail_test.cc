@@ -105,7 +105,7 @@ TEST_F(MailTest, APeriodicReminderOutlivesFailuresAndSkipsMissedPeriods) {
   EXPECT_EQ(text("k"), "..");
   script(".", [](auto&, auto&) { throw std::runtime_error("bad"); });
   nodes.run_for(10s);
-  EXPECT_EQ(dead_letters().at(0).kind, MailKind::reminder);
+  EXPECT_EQ(dead_letters().at(0).kind, MessageKind::reminder);
   scripts.erase(".");
   nodes.crash("a");
   nodes.run_for(60s);

@@ -14,13 +14,13 @@
 #include <utility>
 #include <vector>
 
-#include "node/actors/compat/remote_ref.h"
 #include "node/actors/links/node_server.h"
 #include "node/actors/runtime/thread_system.h"
 #include "node/net/tcp/tcp_transport.h"
 #include "node/net/tls/hmac_authenticator.h"
 #include "node/platform/posix/clock.h"
 #include "node/platform/posix/entropy.h"
+#include "tests/actors/links/remote_ref.h"
 
 namespace aspen::cluster {
 

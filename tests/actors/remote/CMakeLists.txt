@@ -6,12 +6,8 @@ aspen_test(remote_test LABEL unit
 aspen_test(remote_world_test LABEL sim SOURCES world_test.cc DEPS aspen_remote)
 aspen_test(remote_many_nodes_test LABEL sim EXTENDED SOURCES many_nodes_test.cc DEPS aspen_remote)
 aspen_test(remote_tcp_test LABEL contract
-           SOURCES components_test.cc tcp_test.cc public_header_test.cc
+           SOURCES components_test.cc tcp_test.cc
            DEPS aspen_tls_node aspen_quic aspen_quic_node aspen_ractor_node aspen_test_support
                 aspen_test_certificates)
-if(TARGET remote_tcp_test)
-  # The public headers of the components include each other as programs do.
-  target_include_directories(remote_tcp_test PRIVATE ${CMAKE_SOURCE_DIR}/node/actors/include)
-endif()
 aspen_python_test(remote_example_test LABEL contract EXTENDED NEEDS two-nodes child-node partition
   SCRIPT example_test.py)

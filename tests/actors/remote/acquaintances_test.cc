@@ -82,11 +82,12 @@ TEST(GossipedAddress, StaysPermittedWhenAListedNodeIsForgotten) {
 
 TEST(Incarnations, OfAnAutomaticNodeAreThoseOfATransitiveOne) {
   for (const Incarnation random : {Incarnation{1, 2}, Incarnation{3, 0xd1ec}}) {
-    EXPECT_EQ(with_meeting(random, Meeting::automatic), with_meeting(random, Meeting::transitive));
+    EXPECT_EQ(with_discovery(random, DiscoveryMode::automatic),
+              with_discovery(random, DiscoveryMode::transitive));
   }
 }
 
-class ContactAlias : public testing::TestWithParam<Meeting> {
+class ContactAlias : public testing::TestWithParam<DiscoveryMode> {
  protected:
   // As the hub does when a contact answers, and when the node there then announces itself.
   void answer(Acquaintances::Contact& contact, const Acquaintance& node) {
@@ -109,7 +110,8 @@ class ContactAlias : public testing::TestWithParam<Meeting> {
 };
 
 INSTANTIATE_TEST_SUITE_P(Modes, ContactAlias,
-                         testing::Values(Meeting::automatic, Meeting::transitive, Meeting::direct));
+                         testing::Values(DiscoveryMode::automatic, DiscoveryMode::transitive,
+                                         DiscoveryMode::direct));
 
 TEST_P(ContactAlias, IsAskedAgainWhenItsNodeHasRestarted) {
   answer(*contacts_[0], b_);
@@ -141,7 +143,7 @@ TEST_P(ContactAlias, IsAskedAgainAndMayLeadToAnotherNode) {
   ASSERT_EQ(known_.due({}), contacts_);
   answer(*contacts_[0], announcement("c"));
   EXPECT_EQ(dialled(announcement("c")), "tunnel:1");
-  EXPECT_EQ(dialled(b_), GetParam() == Meeting::direct ? "" : "b:7000");
+  EXPECT_EQ(dialled(b_), GetParam() == DiscoveryMode::direct ? "" : "b:7000");
 }
 
 }  // namespace

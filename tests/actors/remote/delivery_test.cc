@@ -34,7 +34,7 @@ struct Delivery : testing::Test {
   }
   [[nodiscard]] std::uint64_t reported() const {
     std::uint64_t count = 0;
-    for (const UndeliveredNote& note : a.undelivered) count += note.what.count;
+    for (const UndeliveredEvent& note : a.undelivered) count += note.what.count;
     return count;
   }
 };
@@ -50,7 +50,7 @@ TEST_F(Delivery, NothingIsLostOrRepeatedAndOrderIsKeptWhenLinksBreak) {
     if (round % 3 == 0) programs.network.cut("a", "b");
   }
   programs.world.run_for(5s);
-  EXPECT_GT(a.count(NodeEvent::Kind::cut), 10U);
+  EXPECT_GT(a.count(NodeEvent::Kind::disconnected), 10U);
   EXPECT_EQ(added(), up_to(sent));
   EXPECT_EQ(reported(), 0U);
 }
@@ -59,7 +59,7 @@ TEST_F(Delivery, ANodeThatIsAwayForAWhileMissesNothing) {
   begin();
   block();
   programs.world.run_for(5s);
-  ASSERT_EQ(a.count(NodeEvent::Kind::cut), 1U);
+  ASSERT_EQ(a.count(NodeEvent::Kind::disconnected), 1U);
   for (int i = 1; i <= 100; ++i) ASSERT_TRUE(there.tell(Add{i}));
   int answer = 0;
   there.ask_from_outside(Sum{}, [&answer](Result<int>&& sum) { answer = sum.value_or(-1); });
@@ -67,7 +67,7 @@ TEST_F(Delivery, ANodeThatIsAwayForAWhileMissesNothing) {
   programs.world.run_for(5s);
   EXPECT_EQ(added(), up_to(100));
   EXPECT_EQ(answer, 5050);
-  EXPECT_EQ(a.count(NodeEvent::Kind::gone), 0U);
+  EXPECT_EQ(a.count(NodeEvent::Kind::down), 0U);
 }
 
 TEST_F(Delivery, ANodeServerThatFailsLosesNothing) {
@@ -176,7 +176,7 @@ struct Pourer : actor::Actor<Pourer, Pour> {
       ++next;
     }
     if (next > last) return;
-    const auto waits = context.when_room(
+    const auto waits = context.wait_for_capacity(
         target, 1min, [](Pourer& self, Result<void>&& room, Context<Pourer>& own) {
           EXPECT_TRUE(room);
           self.pour(own);
@@ -239,7 +239,7 @@ TEST_F(Delivery, ALargeMessageDelaysNeitherSmallOnesNorHeartbeats) {
   EXPECT_TRUE(heard().empty());
   programs.world.run_for(20s);
   EXPECT_EQ(heard(), (std::vector<std::size_t>{large, 8}));
-  EXPECT_EQ(a.count(NodeEvent::Kind::cut), 0U);
+  EXPECT_EQ(a.count(NodeEvent::Kind::disconnected), 0U);
   EXPECT_EQ(store->tell(Load{std::string(17 * 1024 * 1024, 'x')}).error().code,
             Code::invalid_argument);
   EXPECT_STREQ(store->tell(Load{std::string(17 * 1024 * 1024, 'x')}).error().what,

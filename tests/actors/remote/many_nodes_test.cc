@@ -29,9 +29,9 @@ class Crowd {
       const std::string name = "n" + std::to_string(i);
       nodes_.push_back(std::make_unique<SimProgram>(programs_.world, programs_.network, name));
       nodes_.back()->options.peers = {"n0:7000", "n1:7000", "n2:7000"};
-      nodes_.back()->options.silence_max = 4s;
+      nodes_.back()->options.failure_timeout = 4s;
       nodes_.back()->options.on_event = [this](const NodeEvent& event) {
-        if (event.kind == NodeEvent::Kind::gone) ++gone_;
+        if (event.kind == NodeEvent::Kind::down) ++gone_;
       };
     }
   }

@@ -30,7 +30,7 @@ struct Standby : actor::Actor<Standby, Lost> {
 
 void record(Lines& lines, const NodeEvent& event) {
   if (event.kind == Kind::ready) lines.push_back("ready " + event.node);
-  if (event.kind == Kind::gone) lines.push_back("gone " + event.node);
+  if (event.kind == Kind::down) lines.push_back("gone " + event.node);
 }
 struct Listener : actor::Actor<Listener, NodeEvent> {
   Listener(Node& own, Lines& list) : node(own), lines(list) {}
@@ -104,7 +104,7 @@ TEST_F(Membership, NodesAreListedWithTheirState) {
   EXPECT_EQ(state_of_c(), State::connecting);
   run_for(15s);
   EXPECT_EQ(state_of_c(), State::down);
-  EXPECT_EQ(a.count(Kind::gone), 1U);
+  EXPECT_EQ(a.count(Kind::down), 1U);
 }
 
 TEST_F(Membership, ANodeThatOnlyOthersReachLeavesItsGroupsUntilItIsReachable) {
@@ -114,14 +114,14 @@ TEST_F(Membership, ANodeThatOnlyOthersReachLeavesItsGroupsUntilItIsReachable) {
     run_for(wait);
     EXPECT_EQ(members(), 0U);
     EXPECT_EQ(state_of_c(), State::unreachable);
-    EXPECT_EQ(a.count(Kind::gone), 1U);
+    EXPECT_EQ(a.count(Kind::down), 1U);
     EXPECT_EQ(there.tell(Add{1}).error().code, Code::unavailable);
     // Its news still arrive through b.
     const CounterRef more = c.system().spawn<Counter>().value();
     ASSERT_TRUE(c.system().join("group", {more.any(), &actor::protocol_tag<CounterProtocol>}));
   }
   EXPECT_EQ(a.node().find<CounterProtocol>("counter", 1s).error().code, Code::not_found);
-  EXPECT_EQ(programs["b"].count(Kind::gone), 0U);
+  EXPECT_EQ(programs["b"].count(Kind::down), 0U);
   programs.network.open_all();
   run_for(10s);
   EXPECT_EQ(members(), 3U);

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "node/actors/runtime/ask_many.h"
+#include "node/actors/runtime/scatter_gather.h"
 #include "tests/actors/remote/counter.h"
 #include "tests/actors/remote/sim_nodes.h"
 
@@ -242,7 +242,7 @@ TEST_F(TwoNodes, ASharedGroupHasTheSameMembersOnAllNodes) {
 
 // ---- who is linked with whom
 
-TEST(Meeting, WhoIsMetTellsOfItsPeersAndAllGetConnected) {
+TEST(DiscoveryMode, WhoIsMetTellsOfItsPeersAndAllGetConnected) {
   SimPrograms programs(3, 5);
   programs.start();
   programs.world.run_for(3s);
@@ -254,9 +254,9 @@ TEST(Meeting, WhoIsMetTellsOfItsPeersAndAllGetConnected) {
   }
 }
 
-TEST(Meeting, ADirectNodeIsLinkedWithItsPeersAlone) {
+TEST(DiscoveryMode, ADirectNodeIsLinkedWithItsPeersAlone) {
   SimPrograms programs(4, 3);
-  for (auto& [name, program] : programs.all()) program->options.meeting = Meeting::direct;
+  for (auto& [name, program] : programs.all()) program->options.discovery = DiscoveryMode::direct;
   programs.start();
   programs.world.run_for(5s);
   EXPECT_EQ(programs["a"].count(NodeEvent::Kind::ready), 2U);
@@ -264,7 +264,7 @@ TEST(Meeting, ADirectNodeIsLinkedWithItsPeersAlone) {
   EXPECT_EQ(programs["b"].count(NodeEvent::Kind::ready, "c"), 0U);
 }
 
-TEST(Meeting, EventsTellOfANodesWholeVisit) {
+TEST(DiscoveryMode, EventsTellOfANodesWholeVisit) {
   SimPrograms programs(5);
   programs.start();
   programs.world.run_for(1s);
@@ -285,7 +285,7 @@ TEST(Meeting, EventsTellOfANodesWholeVisit) {
   EXPECT_EQ(kinds, visit);
 }
 
-TEST(Meeting, WhoDoesNotKnowTheSecretIsRefusedAndHearsWhy) {
+TEST(DiscoveryMode, WhoDoesNotKnowTheSecretIsRefusedAndHearsWhy) {
   SimPrograms programs(6);
   programs["b"].setup.secret = "another";
   programs.start();
@@ -305,7 +305,7 @@ struct Door final : ListenerSink {
   }
 };
 
-TEST(Meeting, AStreamThatTheProgramBringsIsALinkAndTheNextOneGoesOn) {
+TEST(DiscoveryMode, AStreamThatTheProgramBringsIsALinkAndTheNextOneGoesOn) {
   SimPrograms programs(8);
   SimProgram& a = programs["a"];
   SimProgram& b = programs["b"];
@@ -325,16 +325,16 @@ TEST(Meeting, AStreamThatTheProgramBringsIsALinkAndTheNextOneGoesOn) {
   ASSERT_TRUE(there->tell(Add{1}));
   programs.network.cut("a", "b");
   programs.world.run_for(1s);
-  EXPECT_EQ(a.count(NodeEvent::Kind::cut, "b"), 1U);
-  EXPECT_EQ(b.count(NodeEvent::Kind::cut, "a"), 1U);
+  EXPECT_EQ(a.count(NodeEvent::Kind::disconnected, "b"), 1U);
+  EXPECT_EQ(b.count(NodeEvent::Kind::disconnected, "a"), 1U);
   ASSERT_TRUE(there->tell(Add{2}));
   bring();
   programs.world.run_for(1s);
   EXPECT_EQ(b.system().ask(counter, All{}).value_or(std::vector<int>()), (std::vector<int>{1, 2}));
-  EXPECT_EQ(a.count(NodeEvent::Kind::gone), 0U);
+  EXPECT_EQ(a.count(NodeEvent::Kind::down), 0U);
 }
 
-TEST(Meeting, BadOptionsAreRefusedWithWords) {
+TEST(DiscoveryMode, BadOptionsAreRefusedWithWords) {
   SimPrograms programs(7);
   SimProgram& a = programs["a"];
   a.options.address = "nowhere";

@@ -38,13 +38,13 @@ class Tunnel final : public ListenerSink {
   std::unique_ptr<Listener> listener_;
 };
 
-void expect_only_the_stream_is_used(const std::string& address, Meeting meeting) {
-  SCOPED_TRACE("address '" + address + "', mode " + std::to_string(static_cast<int>(meeting)));
+void expect_only_the_stream_is_used(const std::string& address, DiscoveryMode discovery) {
+  SCOPED_TRACE("address '" + address + "', mode " + std::to_string(static_cast<int>(discovery)));
   SimPrograms programs(1, 3);
   SimProgram& client = programs["c"];
   client.options.address = address;
   client.options.peers = {};
-  client.options.meeting = meeting;
+  client.options.discovery = discovery;
   programs.start();
   programs.world.run_for(5s);
   ASSERT_TRUE(
@@ -65,9 +65,9 @@ void expect_only_the_stream_is_used(const std::string& address, Meeting meeting)
 
 TEST(DialPermission, NobodyDialsWhatItLearnedThroughABroughtStream) {
   for (const char* address : {"", "c:7000"}) {
-    expect_only_the_stream_is_used(address, Meeting::automatic);
-    expect_only_the_stream_is_used(address, Meeting::transitive);
-    expect_only_the_stream_is_used(address, Meeting::direct);
+    expect_only_the_stream_is_used(address, DiscoveryMode::automatic);
+    expect_only_the_stream_is_used(address, DiscoveryMode::transitive);
+    expect_only_the_stream_is_used(address, DiscoveryMode::direct);
   }
 }
 
@@ -85,11 +85,11 @@ TEST(DialPermission, ANodeOfTheSameClusterIsDialledWhenItsStreamEnds) {
 
 TEST(DialPermission, DirectModeHoldsAmongTransitiveNodes) {
   SimPrograms programs(3, 4);
-  programs["c"].options.meeting = Meeting::direct;
+  programs["c"].options.discovery = DiscoveryMode::direct;
   programs["d"].options.peers = {"c:7000", "a:7000"};
   programs.start();
   programs.world.run_for(30s);
-  EXPECT_EQ(programs["c"].count(Kind::proven, "b"), 0U);
+  EXPECT_EQ(programs["c"].count(Kind::authenticated, "b"), 0U);
   EXPECT_EQ(programs["b"].node().nodes().value().size(), 3U) << "a, b and d";
   for (const char* other : {"a", "d"}) {
     programs.network.cut("c", other);
@@ -103,7 +103,7 @@ TEST(DialPermission, ANodeThatRestartsInDirectModeIsLeftAlone) {
   SimPrograms programs(4, 3);
   programs.start();
   programs.world.run_for(5s);
-  programs["c"].options.meeting = Meeting::direct;
+  programs["c"].options.discovery = DiscoveryMode::direct;
   programs["c"].start();
   programs["c"].events.clear();
   programs.world.run_for(15s);
@@ -123,7 +123,7 @@ TEST(DialPermission, ANodeBehindATunnelSaysWhyItDialsNoOther) {
   programs.start();
   programs.world.run_for(60s);
   EXPECT_EQ(programs["c"].count(Kind::ready, "localhost"), 1U);
-  EXPECT_EQ(programs["c"].count(Kind::proven, "b"), 0U);
+  EXPECT_EQ(programs["c"].count(Kind::authenticated, "b"), 0U);
   EXPECT_EQ(programs["c"].count(Kind::refused, "b"), 1U);
 }
 
@@ -173,7 +173,7 @@ TEST_F(LearnedAddress, IsNotDialledBesideATunnelThatComesUpLate) {
   programs.network.cut("c", "b");
   EXPECT_TRUE(becomes_ready("b", 2));
   EXPECT_EQ(bypasses, 0);
-  EXPECT_EQ(client.count(Kind::proven, "d"), 0U);
+  EXPECT_EQ(client.count(Kind::authenticated, "d"), 0U);
   EXPECT_EQ(logged.size(), 2U);
 }
 
@@ -201,7 +201,7 @@ TEST_F(LearnedAddress, IsDialledOnlyWhileEveryPinnedPeerIsConnected) {
   programs.network.reject("c", "b");
   programs.start();
   programs.world.run_for(60s);
-  EXPECT_EQ(client.count(Kind::proven, "d"), 0U);
+  EXPECT_EQ(client.count(Kind::authenticated, "d"), 0U);
   programs.network.admit("c", "b");
   EXPECT_TRUE(becomes_ready("b"));
   EXPECT_TRUE(becomes_ready("d"));
@@ -212,21 +212,21 @@ TEST_F(LearnedAddress, IsDialledOnlyWhileEveryPinnedPeerIsConnected) {
   programs["b"].start();
   programs.world.run_for(60s);
   EXPECT_EQ(bypasses, 0) << "the pinned peer has moved";
-  EXPECT_EQ(client.count(Kind::cut, "d"), 0U);
+  EXPECT_EQ(client.count(Kind::disconnected, "d"), 0U);
 }
 
 TEST_F(LearnedAddress, IsDialledOnceEverySeedIsKnownAndAfterTheirEnd) {
   client.options.peers.emplace_back("b:7000");
   for (const char* name : {"a", "c", "d"}) programs[name].start();
   programs.world.run_for(60s);
-  EXPECT_EQ(client.count(Kind::proven, "d"), 0U);
+  EXPECT_EQ(client.count(Kind::authenticated, "d"), 0U);
   programs.network.reject("c", "b");  // the client only hears of it
   programs["b"].start();
   EXPECT_TRUE(becomes_ready("d"));
   programs["a"].crash();
   programs["b"].crash();
   programs.world.run_for(forgotten_after + 60s);
-  EXPECT_EQ(client.count(Kind::cut, "d"), 0U);
+  EXPECT_EQ(client.count(Kind::disconnected, "d"), 0U);
   programs.network.cut("c", "d");
   EXPECT_TRUE(becomes_ready("d", 2));
 }

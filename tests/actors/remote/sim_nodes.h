@@ -26,7 +26,7 @@ class SimProgram : public SimNode {
     options.name = name;
     options.address = name + ":7000";
     options.on_event = [this](const NodeEvent& event) { events.push_back(event); };
-    options.on_undelivered = [this](const UndeliveredNote& note) { undelivered.push_back(note); };
+    options.on_undelivered = [this](const UndeliveredEvent& note) { undelivered.push_back(note); };
   }
 
   ~SimProgram() { crash(); }
@@ -46,7 +46,7 @@ class SimProgram : public SimNode {
 
   NodeOptions& options = setup.node;
   std::vector<NodeEvent> events;
-  std::vector<UndeliveredNote> undelivered;
+  std::vector<UndeliveredEvent> undelivered;
 };
 
 // Those called "a", "b" and so on; each has the first one as its peer.

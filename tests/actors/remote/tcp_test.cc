@@ -34,7 +34,7 @@ std::unique_ptr<TcpNode> start_node(const std::string& name, const std::string& 
                                     const std::string& peer = {}, NodeOptions others = {}) {
   net::TcpNodeOptions options{.name = name, .address = address, .secret = "0123456789abcdef"};
   if (!peer.empty()) options.peers = {peer};
-  (peer.empty() ? options.others : options.node) = std::move(others);  // both spellings
+  options.node = std::move(others);
   options.system.workers = 2;
   auto node = TcpNode::start(std::move(options));
   EXPECT_TRUE(node.has_value());
@@ -66,7 +66,7 @@ struct Flooder : actor::Actor<Flooder, Flood> {
   void pour(Context<Flooder>& context) {
     while (sent < flood.count && flood.to.tell(Add{sent + 1})) ++sent;
     if (sent == flood.count && ask(context)) return;
-    const auto waits = context.when_room(
+    const auto waits = context.wait_for_capacity(
         flood.to, 10s,
         [](Flooder& self, Result<void>&&, Context<Flooder>& own) { self.pour(own); });
     if (!waits) context.fail(waits.error());
@@ -85,9 +85,9 @@ struct TcpNodes : testing::Test {
   [[nodiscard]] NodeOptions watched() {
     NodeOptions options;
     options.on_event = [this](const NodeEvent& event) {
-      if (event.kind == NodeEvent::Kind::cut) ++cuts;
+      if (event.kind == NodeEvent::Kind::disconnected) ++cuts;
     };
-    options.on_undelivered = [this](const UndeliveredNote& note) { lost += note.what.count; };
+    options.on_undelivered = [this](const UndeliveredEvent& note) { lost += note.what.count; };
     return options;
   }
   void expose_counter(actor::ChildOptions options = {}) {
@@ -221,8 +221,8 @@ TEST_F(TcpNodes, ALargeMessageDelaysNoSmallOneToAnotherActor) {
 
 TEST_F(TcpNodes, WhenANodeIsGivenUpEachRequestIsAnsweredAndEachMessageReported) {
   NodeOptions impatient = watched();
-  impatient.silence_max = 1s;
-  impatient.timing = {.heartbeat_interval = 100ms, .silence_max = 500ms};
+  impatient.failure_timeout = 1s;
+  impatient.timing = {.heartbeat_interval = 100ms, .failure_timeout = 500ms};
   here.reset();
   here = start_node("here", free_address(), address, std::move(impatient));
   expose_counter();

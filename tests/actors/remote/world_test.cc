@@ -161,7 +161,7 @@ class World {
       : crowd_(seed % 2 == 0), programs_(seed, crowd_ ? 6 : 4), dice_(Prng(seed).split("faults")) {
     for (auto& [name, program] : programs_.all()) {
       if (crowd_) program->options.mesh_max = 3;
-      program->options.silence_max = 3s;
+      program->options.failure_timeout = 3s;
       // Any of two leads to the others, also when one of them has forgotten everybody.
       program->options.peers = {"a:7000", "b:7000"};
     }
@@ -313,7 +313,7 @@ class World {
       EXPECT_LE(stream.received, stream.accepted);
       missing += stream.accepted - stream.received;
     }
-    for (const UndeliveredNote& note : programs_[name].undelivered) reported += note.what.count;
+    for (const UndeliveredEvent& note : programs_[name].undelivered) reported += note.what.count;
     EXPECT_LE(missing, reported) << "lost without a word by " << start_of(name);
   }
   void check_links(SimProgram& program) {

@@ -137,7 +137,7 @@ struct Worker7 final : Actor<Worker7, Fetch> {
 
 TEST(DrainLaw, APoolAnswersTheJobsThatItHasAndTakesNoMore) {
   on_both([](System& system, Diary& diary) {
-    const PoolOptions paced{.workers = 2, .pace = 1ms};
+    const PoolOptions paced{.workers = 2, .rate_limit = 1000};
     const auto pool =
         system.spawn<Pool<Worker7>>({}, paced, [] { return std::make_unique<Worker7>(); }).value();
     const auto jobs = jobs_of<ProtocolOf<Worker7>>(pool);
@@ -173,7 +173,7 @@ TEST(DrainLaw, OneThatNeverFinishesIsStoppedNevertheless) {
 TEST(UnhandledLaw, EachMessageThatNobodyWillHandleIsReported) {
   std::mutex mutex;
   std::map<std::string, std::uint64_t> lost;
-  const auto note = [&](const UnhandledNote& unhandled) {
+  const auto note = [&](const UnhandledEvent& unhandled) {
     const std::lock_guard<std::mutex> lock(mutex);
     lost[unhandled.name + " " + std::string(unhandled.message)] += unhandled.count;
   };

@@ -110,7 +110,7 @@ TEST_F(PoolDispatchLaw, JobsOfAStickyKeyKeepTheirOrder) {
 }
 
 TEST_F(PoolDispatchLaw, OneAfterTheOtherWhetherTheyAreBusyOrNot) {
-  pool.emplace(PoolOptions{.workers = 3, .routing = Routing::in_turn, .jobs_per_worker = 2});
+  pool.emplace(PoolOptions{.workers = 3, .routing = Routing::round_robin, .jobs_per_worker = 2});
   for (const char* name : {"a", "b", "c", "d"}) add(name);
   EXPECT_EQ(take(), (Strings{"a to 0", "b to 1", "c to 2", "d to 0"}));
 }
@@ -120,7 +120,8 @@ TEST_F(PoolDispatchLaw, WhoFindsNoRoomIsRefusedOrTakesThatOfTheOldest) {
   for (const char* name : {"a", "b", "c"}) add(name);
   EXPECT_EQ(take(), (Strings{"a to 0", "refused c"}));
   working.clear();
-  pool.emplace(PoolOptions{.workers = 1, .waiting_max = 1, .when_full = WhenFull::refuse_oldest});
+  pool.emplace(
+      PoolOptions{.workers = 1, .waiting_max = 1, .when_full = OverflowStrategy::drop_oldest});
   for (const char* name : {"a", "b", "c"}) add(name);
   add("d", {}, Priority::low);
   EXPECT_EQ(take(), (Strings{"a to 0", "refused b", "refused d"}));
@@ -327,7 +328,7 @@ TEST_F(SizedPoolLaw, TellsHowLongJobsWaitedAndHowLongTheyTook) {
 }
 
 TEST_F(SizedPoolLaw, JobsBeginAtTheirPaceAfterABurst) {
-  make({.workers = 10, .pace = 1s, .burst = 2});
+  make({.workers = 10, .burst = 2, .rate_limit = 1});
   ask(5);
   EXPECT_EQ(stats().working, 2U);
   sim.run_for(999ms);
@@ -406,7 +407,7 @@ TEST(PoolThreads, WorkersInheritOwnThreadAndLeaveSomeToOthers) {
     const auto pool = system
                           .spawn<Pool<ThreadReporter>>(
                               {.worker = own_thread},
-                              PoolOptions{.workers = workers, .routing = Routing::in_turn},
+                              PoolOptions{.workers = workers, .routing = Routing::round_robin},
                               [] { return std::make_unique<ThreadReporter>(); })
                           .value();
     std::set<std::thread::id> threads;

@@ -14,6 +14,7 @@ FOLDERS = {"actor": "runtime", "net": "*_[nc]*", "storage": "embedded"}
 # Public in C++ only because the library's own classes use them.
 INTERNAL = {
     "Durable": "host_on proxy_on entity_on", "Error": "owner",
+    "FailureEvent": "action", "Missed": "over",
     "Effect": "token exempt_from_rate_limit rejected_by_full_mailbox",
     "Node": "internals deps hosting", "Pool": "on pre_start unfinished",
     "PoolOptions": "has_valid_rate interval", "Protocol": "size accepts index_of",
@@ -66,15 +67,14 @@ def quoted(text):
 class ReferenceTest(unittest.TestCase):
     text = "".join(path.read_text() for path in sorted((SOURCE / "docs/actors").glob("api*.md")))
     sections = dict(re.findall(r"^## (.*)\n((?:(?!#).*\n)*)", text, re.M))
-    former = quoted("\n".join(re.findall(r"^\|(.*?)\|", sections["Alternative names"], re.M)))
 
     def check(self, code, name, heading=None):
         own = "".join(body for title, body in self.sections.items()
                       if title == heading or name in quoted(title))
         with self.subTest(name):
             self.assertTrue(name in quoted(self.text), "the reference lacks this name")
-            if name not in self.former | {"RefTo"}:
-                self.assertEqual(members(code, name) - quoted(own) - self.former, set())
+            if name != "RefTo":
+                self.assertEqual(members(code, name) - quoted(own), set())
 
     def test_finds_members(self):
         code = code_of(ACTORS / "remote/node_events.h", ACTORS / "runtime/context.h")

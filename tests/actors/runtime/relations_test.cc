@@ -37,7 +37,7 @@ class Witness final : public Actor<Witness, WitnessProtocol> {
     EXPECT_TRUE(context.watch(it.counter, Gone{it.name}));
   }
   void on(AwaitRoomAt&& at, Context<Witness>& context) noexcept {
-    const auto asked = context.when_room(
+    const auto asked = context.wait_for_capacity(
         at.counter, 1min, [](Witness& self, Result<void>&& room, Context<Witness>&) noexcept {
           self.heard_.emplace_back(room ? "room" : room.error().what);
         });

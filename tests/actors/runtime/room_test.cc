@@ -46,9 +46,10 @@ struct RoomLaw : testing::Test {
 };
 
 TEST_F(RoomLaw, AMailboxThatRefusesTheOldestKeepsTheNewestOfTheHighestPriority) {
-  const auto store = sim.spawn<Store>({.mailbox_capacity = 3, .when_full = WhenFull::refuse_oldest},
-                                      std::ref(items))
-                         .value();
+  const auto store =
+      sim.spawn<Store>({.mailbox_capacity = 3, .when_full = OverflowStrategy::drop_oldest},
+                       std::ref(items))
+          .value();
   std::vector<Code> bids;
   store.ask_from_outside(Bid{}, [&](Result<void>&& bid) { bids.push_back(bid.error().code); });
   ASSERT_TRUE(store.tell(LowItem{1}));
@@ -73,8 +74,8 @@ struct Feeder final : Actor<Feeder, Go> {
   void feed(Context<Feeder>& context) {
     while (next_ <= last_ && store_.tell(Item{next_})) ++next_;
     if (next_ > last_ && ask(context)) return;
-    EXPECT_TRUE(
-        context.when_room(store_, 10s, [](Feeder& self, Result<void>&& room, Context<Feeder>& own) {
+    EXPECT_TRUE(context.wait_for_capacity(
+        store_, 10s, [](Feeder& self, Result<void>&& room, Context<Feeder>& own) {
           EXPECT_TRUE(room);
           self.feed(own);
         }));
@@ -154,7 +155,7 @@ struct Wait {
 struct Impatient final : Actor<Impatient, Wait> {
   Impatient(Ref<StoreProtocol> store, std::vector<Code>& heard) : store_(store), heard_(heard) {}
   void on(Wait, Context<Impatient>& context) {
-    const auto waits = context.when_room(
+    const auto waits = context.wait_for_capacity(
         store_, 1s, [](Impatient& self, Result<void>&& room, Context<Impatient>&) {
           self.heard_.push_back(room ? Code::ok : room.error().code);
         });
@@ -209,7 +210,7 @@ TEST(OwnThreadLaw, AnActorThatBlocksOnItsOwnThreadHoldsUpNobody) {
   };
   const auto blocker = make(own_thread);
   const auto other = make(own_thread);
-  const auto ordinary = make(home_of_parent);
+  const auto ordinary = make(parent_thread);
   ASSERT_TRUE(blocker.tell(Hang{}));
   while (!blocked.load()) std::this_thread::yield();
   const auto others_thread = system.ask(other, Who{}).value();

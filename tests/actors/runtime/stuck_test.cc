@@ -224,7 +224,7 @@ TEST(StuckLaw, AThreadThatDoesNotReturnIsReportedInsteadOfAwaitedForEver) {
 struct Told {
   std::mutex mutex;
   std::vector<std::string> names;
-  void add(const HangNote& note) {
+  void add(const HangEvent& note) {
     const std::lock_guard<std::mutex> lock(mutex);
     names.push_back(note.name);
   }
@@ -240,7 +240,7 @@ TEST(HangLaw, AHandlerThatDoesNotReturnIsToldOfOnceAndShows) {
   Gate gate;
   ThreadSystem system{ThreadOptions{.system = {.workers = 3},
                                     .hang_after = 20ms,
-                                    .on_hang = [&](const HangNote& note) { told.add(note); }},
+                                    .on_hang = [&](const HangEvent& note) { told.add(note); }},
                       clock};
   system.start();
   const auto spawn = [&](ChildOptions options) {

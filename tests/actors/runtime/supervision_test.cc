@@ -302,8 +302,9 @@ TEST_F(EscalationLaw, TheTreeShowsWhoSupervisesWhomThroughRestarts) {
 TEST(FailureNotes, TellWhatFailedAndWhatFollows) {
   std::vector<std::string> notes;
   SystemOptions options;
-  options.on_failure = [&notes](const FailureNote& note) {
-    notes.push_back(note.name + (note.remedy == Remedy::restart ? " restarts: " : " escalates: ") +
+  options.on_failure = [&notes](const FailureEvent& note) {
+    notes.push_back(note.name +
+                    (note.directive() == Directive::restart ? " restarts: " : " escalates: ") +
                     note.error.what);
   };
   SimSystem sim(options);
@@ -379,7 +380,7 @@ struct Mishap {
 // Three children whose events are logged; they are restarted together as `together` says.
 class Family final : public Actor<Family, Protocol<Mishap, Quit>> {
  public:
-  Family(Together together, Events& events) : together_(together), events_(events) {}
+  Family(RestartStrategy together, Events& events) : together_(together), events_(events) {}
   Result<void> pre_start(Context<Family>& context) noexcept {
     context.restart_children(together_);
     for (const char* name : {"a", "b", "c"}) {
@@ -412,13 +413,13 @@ class Family final : public Actor<Family, Protocol<Mishap, Quit>> {
     Events& events_;
   };
 
-  const Together together_;
+  const RestartStrategy together_;
   Events& events_;
   std::vector<Ref<Protocol<Fail>>> children_;
 };
 
 struct TogetherLaw : SupervisionLaw {
-  Ref<Protocol<Mishap, Quit>> family(Together together) {
+  Ref<Protocol<Mishap, Quit>> family(RestartStrategy together) {
     const auto made = sim.spawn<Family>({}, together, std::ref(events)).value();
     sim.run_until_idle();
     EXPECT_EQ(events.size(), 3U);
@@ -432,7 +433,7 @@ struct TogetherLaw : SupervisionLaw {
     std::sort(start, all.end());
     return all;
   }
-  Strings after_failure(Together together) {
+  Strings after_failure(RestartStrategy together) {
     EXPECT_TRUE(family(together).tell(Mishap{1}));
     sim.run_for(1s);
     return ends_and_starts();
@@ -440,19 +441,20 @@ struct TogetherLaw : SupervisionLaw {
 };
 
 TEST_F(TogetherLaw, OneAlone) {
-  EXPECT_EQ(after_failure(Together::one), (Strings{"-b", "+b"}));
+  EXPECT_EQ(after_failure(RestartStrategy::one_for_one), (Strings{"-b", "+b"}));
 }
 
 TEST_F(TogetherLaw, AllStopInReverseOrderBeforeOneIsStarted) {
-  EXPECT_EQ(after_failure(Together::all), (Strings{"-b", "-c", "-a", "+a", "+b", "+c"}));
+  EXPECT_EQ(after_failure(RestartStrategy::one_for_all),
+            (Strings{"-b", "-c", "-a", "+a", "+b", "+c"}));
 }
 
 TEST_F(TogetherLaw, ThoseThatWereStartedLater) {
-  EXPECT_EQ(after_failure(Together::later), (Strings{"-b", "-c", "+b", "+c"}));
+  EXPECT_EQ(after_failure(RestartStrategy::rest_for_one), (Strings{"-b", "-c", "+b", "+c"}));
 }
 
 TEST_F(TogetherLaw, ThoseThatFailMeanwhileAreStartedWithTheOthers) {
-  const auto three = family(Together::all);
+  const auto three = family(RestartStrategy::one_for_all);
   for (const std::size_t child : {1U, 0U, 2U}) ASSERT_TRUE(three.tell(Mishap{child}));
   sim.run_for(10s);
   // Who is stopped before it reads its message fails by it in its next life.
@@ -466,7 +468,7 @@ TEST_F(TogetherLaw, ThoseThatFailMeanwhileAreStartedWithTheOthers) {
 }
 
 TEST_F(TogetherLaw, WhoIsStoppedForGoodMeanwhileStaysAway) {
-  const auto three = family(Together::all);
+  const auto three = family(RestartStrategy::one_for_all);
   ASSERT_TRUE(three.tell(Mishap{1}));
   sim.run_until_idle();
   ASSERT_TRUE(three.tell(Quit{}));

@@ -159,7 +159,7 @@ void Host::spawn() {
   Process& p = *process_;
   actor::SystemOptions options;
   options.seed = entropy_.u64();
-  options.on_failure = [](const actor::FailureNote&) {};  // injected faults cause many
+  options.on_failure = [](const actor::FailureEvent&) {};  // injected faults cause many
   options.on_give_up = [this](const Error& error) {
     world_.coverage().hit(Site::ended_by_supervision);
     if (error.code == Code::unavailable && disk_hangs_beyond_stop_deadline()) actor_killed_ = true;

@@ -34,7 +34,7 @@ void Machine::start() {
   ASPEN_ASSERT(!failed);
   actor::SystemOptions options;
   options.seed = world_.entropy.u64();
-  options.on_failure = [](const actor::FailureNote&) {};  // injected faults cause many
+  options.on_failure = [](const actor::FailureEvent&) {};  // injected faults cause many
   options.on_give_up = [this](const Error& error) { fail("supervision", error); };
   const auto delay = [this](std::size_t worker) {
     return node::to_duration(worker == 0 ? 0 : world_.dice.exponential(300));

@@ -21,7 +21,7 @@ WIDE = source.CPP_ENDINGS | {".proto", ".cmake", ".py"}
 # Folders of node/actors whose namespace has another name: releases installed these names.
 NAMESPACES = {"runtime": ["actor"], "links": ["cluster"], "embedded": ["storage"],
               "store_client": ["net"], "tcp_node": ["net"], "tls_node": ["net"],
-              "quic_node": ["net"], "ractor_node": ["net"], "compat": ["net", "cluster"]}
+              "quic_node": ["net"], "ractor_node": ["net"]}
 
 
 def check_text(file):

@@ -2,8 +2,6 @@
 // in node/actors/tcp_node/tcp_node.h and node/actors/remote/node.h.
 #pragma once
 
-#include "node/actors/compat/backoff.h"
-#include "node/actors/compat/old_namespaces.h"
 #include "node/actors/runtime/names.h"
 #include "node/actors/tcp_node/tcp_node.h"
 
@@ -13,13 +11,11 @@ using net::TcpNode;
 using net::TcpNodeOptions;
 using net::tcp::take_standard_streams;
 using remote::DiscoveryMode;
-using remote::Meeting;
 using remote::NodeEvent;
 using remote::NodeInfo;
 using remote::NodeOptions;
 using remote::serializable;
 using remote::Subscription;
 using remote::UndeliveredEvent;
-using remote::UndeliveredNote;
 
 }  // namespace aspen

@@ -8,7 +8,6 @@
 namespace aspen {
 
 using remote::DiscoveryMode;
-using remote::Meeting;
 using remote::NodeEvent;
 using remote::NodeInfo;
 using remote::NodeOptions;
@@ -19,6 +18,5 @@ using remote::SimNodes;
 using remote::SimNodesOptions;
 using remote::Subscription;
 using remote::UndeliveredEvent;
-using remote::UndeliveredNote;
 
 }  // namespace aspen

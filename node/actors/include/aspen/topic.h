@@ -1,4 +1,14 @@
 // Publish-subscribe: Topic and Subscriber.
 #pragma once
 
-#include <aspen/output.h>
+#include "node/actors/runtime/names.h"
+#include "node/actors/runtime/topic.h"
+
+namespace aspen {
+
+using actor::Missed;
+using actor::SubscribeOptions;
+using actor::Subscriber;
+using actor::Topic;
+
+}  // namespace aspen

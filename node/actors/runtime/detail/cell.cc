@@ -271,7 +271,7 @@ void Cell::on(control::AsksDue&&) noexcept {
 Address Cell::open_for(const ChildOptions& options) noexcept {
   ASPEN_ASSERT(!open(generation()));
   const auto capacity = static_cast<std::uint32_t>(options.mailbox_capacity);
-  const bool keeps_newest = options.when_full == WhenFull::refuse_oldest;
+  const bool keeps_newest = options.when_full == OverflowStrategy::drop_oldest;
   mailbox_.set_capacity(capacity, keeps_newest ? 2 * capacity : capacity);
   const std::uint32_t next_generation = generation() == UINT32_MAX ? 1 : generation() + 1;
   set_address(next_generation, true);
@@ -358,7 +358,7 @@ void Cell::destroy_instance() noexcept {
     cold_->asks.clear();
     timers().cancel(cold_->asks_timer);
     cold_->asks_timer_at = Instant::never();
-    cold_->together = Together::one;
+    cold_->together = RestartStrategy::one_for_one;
   }
   if (std::exchange(watches_, false)) system_->forget_watches(address());
   if (void* instance = std::exchange(instance_, nullptr)) blueprint_->type.destroy(instance);

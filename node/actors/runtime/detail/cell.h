@@ -218,7 +218,7 @@ class Cell final : public Endpoint {
   [[nodiscard]] Result<Address> spawn(std::unique_ptr<Blueprint> blueprint);
   void stop_child(const Address& child) noexcept;
   void drain_child(const Address& child) noexcept;
-  void restart_children(Together which) { cold().together = which; }
+  void restart_children(RestartStrategy which) { cold().together = which; }
   // Takes the letter. Possible errors: overloaded.
   Result<void> watch(const Address& target, Letter& notice);
   // Possible errors: invalid_argument, overloaded.
@@ -280,7 +280,7 @@ class Cell final : public Endpoint {
   // What many actors never need.
   struct Cold {
     std::vector<Child> children;  // in the order of their start
-    Together together = Together::one;
+    RestartStrategy together = RestartStrategy::one_for_one;
     AskTable asks;
     TimerId asks_timer = {};
     Instant asks_timer_at = Instant::never();

@@ -197,8 +197,8 @@ Result<void> Context<A>::await_remote(RemoteTarget& remote, RemoteWait what, Dur
 
 template <class A>
 template <class P, class F>
-Result<void> Context<A>::when_room(const Ref<P>& target, SaturatedDuration timeout,
-                                   F continuation) const {
+Result<void> Context<A>::wait_for_capacity(const Ref<P>& target, SaturatedDuration timeout,
+                                           F continuation) const {
   if (RemoteTarget* const remote = target.remote_actor()) {
     return await_remote(*remote, &RemoteTarget::await_room, timeout, std::move(continuation));
   }

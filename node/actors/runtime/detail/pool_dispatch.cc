@@ -46,7 +46,7 @@ void PoolDispatch::add(JobPtr job, Instant now) {
 
 // By refusing another one, if that is what the options say.
 bool PoolDispatch::make_room(Priority priority) {
-  if (options_.when_full == WhenFull::refuse_new) return false;
+  if (options_.when_full == OverflowStrategy::reject_new) return false;
   for (std::size_t lowest = priorities; lowest-- > static_cast<std::size_t>(priority);) {
     Queue& queue = queues_[lowest];
     if (queue.empty()) continue;
@@ -72,9 +72,9 @@ void PoolDispatch::refuse(Queue& queue, Queue::iterator at, const Error& error) 
 
 std::size_t PoolDispatch::route(const PoolJob& job) {
   switch (options_.routing) {
-    case Routing::any_free:
+    case Routing::least_busy:
       return any;
-    case Routing::in_turn:
+    case Routing::round_robin:
       return turn_++ % open_;
     case Routing::by_key:
       return job.key ? *job.key % open_ : any;
@@ -209,7 +209,7 @@ void PoolDispatch::resize(std::size_t workers) {
   open_ = workers;
   counts_.workers = workers;
   for (std::size_t i = 0; i < workers_.size(); ++i) set_jobs(i, workers_[i].jobs);
-  if (options_.routing == Routing::in_turn || options_.routing == Routing::by_key) route_anew();
+  if (options_.routing == Routing::round_robin || options_.routing == Routing::by_key) route_anew();
 }
 
 // What waits for workers, in the order in which it came.

@@ -82,7 +82,7 @@ void Cell::restart_child(Child& child, control::Ended&& ended) noexcept {
     if (abandoned) ending_ = Ending::abandoned;
     const Error why =
         ended.error.value_or(Error{Code::failed_precondition, "a permanent actor keeps stopping"});
-    system_->note_failure(child.address, {{}, {}, why, Remedy::escalate, {}});
+    system_->note_failure(child.address, {{}, {}, why, Directive::escalate, {}});
     ended.blueprint.reset();
     fail(why);
     part_with(child.address, Parting::retire, ended.error);
@@ -91,11 +91,11 @@ void Cell::restart_child(Child& child, control::Ended&& ended) noexcept {
   Prng jitter = prng().split("backoff", ++cold_->backoffs);
   const Duration delay = backoff(options, window.recent(), jitter);
   const Error why = ended.error.value_or(Error{});
-  system_->note_failure(child.address, {{}, {}, why, Remedy::restart, delay});
+  system_->note_failure(child.address, {{}, {}, why, Directive::restart, delay});
   child.state = ChildState::backing_off;
   child.blueprint = std::move(ended.blueprint);
   child.timer = arm_control(now() + delay, control::RestartDue{child.address});
-  if (cold_->together != Together::one) gather_others(child.address);
+  if (cold_->together != RestartStrategy::one_for_one) gather_others(child.address);
 }
 
 // ---- children that are started anew together
@@ -103,7 +103,7 @@ void Cell::restart_child(Child& child, control::Ended&& ended) noexcept {
 // Those that are to be, beside the child that has just ended. It waits for its back-off, and they
 // for it.
 void Cell::gather_others(const Address& child) noexcept {
-  bool meant = cold_->together == Together::all;
+  bool meant = cold_->together == RestartStrategy::one_for_all;
   for (Child& each : cold_->children) {
     if (each.address == child) {
       each.rejoins = meant = true;
@@ -137,7 +137,8 @@ void Cell::hold(Child& child, control::Ended&& ended) noexcept {
 
 // The next step: the youngest that runs is stopped, and when none does, all are started.
 void Cell::start_together() noexcept {
-  if (phase_ != Phase::running || end_wanted() || cold_->together == Together::one) return;
+  if (phase_ != Phase::running || end_wanted() || cold_->together == RestartStrategy::one_for_one)
+    return;
   auto& children = cold_->children;
   for (auto child = children.rbegin(); child != children.rend(); ++child) {
     if (!child->rejoins) continue;

@@ -1,5 +1,5 @@
 // One question to several actors: when the asker goes on, and with what.
-#include "node/actors/runtime/ask_many.h"
+#include "node/actors/runtime/scatter_gather.h"
 
 #include <gtest/gtest.h>
 
@@ -51,10 +51,10 @@ class Librarian final : public Actor<Librarian, Protocol<CountAll, CountSome>> {
   Librarian(const Shelves& shelves, std::vector<std::string>& heard)
       : shelves_(shelves), heard_(heard) {}
   void on(CountAll&&, Context<Librarian>& context) noexcept {
-    note(asking(context, shelves_).all(HowMany{}, 100ms, hear));
+    note(scatter_gather(context, shelves_).all(HowMany{}, 100ms, hear));
   }
   void on(CountSome&& some, Context<Librarian>& context) noexcept {
-    note(asking(context, shelves_).quorum(some.wanted, HowMany{}, 100ms, hear));
+    note(scatter_gather(context, shelves_).quorum(some.wanted, HowMany{}, 100ms, hear));
   }
 
  private:

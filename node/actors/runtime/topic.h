@@ -1,22 +1,22 @@
-// An output: what an actor tells all that follow it.
+// A topic: an actor publishes messages to all its subscribers.
 //
 //   struct Price { int cents; };
-//   struct Follow { Follower<Price> who; };
+//   struct Subscribe { Subscriber<Price> who; };
 //
-//   struct Market : Actor<Market, Follow, Price> {
-//     Output<Price> prices;
-//     void on(Follow follow) { prices.add(std::move(follow.who)); }
-//     void on(Price price, Context<Market>& context) { prices.send(price, context); }
+//   struct Market : Actor<Market, Subscribe, Price> {
+//     Topic<Price> prices;
+//     void on(Subscribe request) { prices.subscribe(std::move(request.who)); }
+//     void on(Price price, Context<Market>& context) { prices.publish(price, context); }
 //   };
 //
-// Who follows accepts Price and Missed, and says market.tell(Follow{context.self()}).
+// A subscriber accepts Price and Missed, and calls market.tell(Subscribe{context.self()}).
 //
-// A follower gets every message in order. What its mailbox has no room for waits in a queue of its
-// own; when that is full, too, messages are left out, and where they are missing it is told how
-// many. It is also told when the output ends, be it by a restart of its actor: it may follow anew.
+// It gets every message in order. Messages that do not fit its mailbox wait in a queue of its own.
+// When that is full too, messages are dropped, and Missed says how many at that position. Missed
+// also reports the end of the topic, which a restart of its actor causes too.
 //
-// Owner: the actor that sends, on whose thread it lives. Bounds: followers_max, and
-// FollowOptions::waiting_max messages for each.
+// Owner: the publishing actor, on its thread. Bounds: subscribers_max, and
+// SubscribeOptions::waiting_max messages for each.
 #pragma once
 
 #include <algorithm>
@@ -33,26 +33,26 @@
 
 namespace aspen::actor {
 
-inline constexpr std::size_t followers_max = 4096;
+inline constexpr std::size_t subscribers_max = 4096;
 
 struct Missed {
   std::uint64_t count = 0;  // messages that would have come before the next one
-  bool over = false;        // the output has ended, and nothing follows
+  bool over = false;        // serialized under this name; read it by closed()
   [[nodiscard]] bool closed() const noexcept { return over; }
 };
 
-struct FollowOptions {
+struct SubscribeOptions {
   std::size_t waiting_max = 1024;
-  WhenFull when_full = WhenFull::refuse_oldest;
+  OverflowStrategy when_full = OverflowStrategy::drop_oldest;
 };
 
 // Any actor that accepts M and Missed. It may travel in messages.
 template <class M>
-class Follower {
+class Subscriber {
  public:
   template <class P>
-  Follower(const Ref<P>& actor, FollowOptions follow_options = {})  // NOLINT: a ref is one
-      : options(follow_options),
+  Subscriber(const Ref<P>& actor, SubscribeOptions subscribe_options = {})  // NOLINT: a ref is one
+      : options(subscribe_options),
         tell([actor](M& message) { return actor.tell(std::move(message)); }),
         tell_missed([actor](Missed missed) {
           // It stands where the messages are missing.
@@ -68,10 +68,11 @@ class Follower {
         }),
         address(actor.address()),
         target(actor.target()) {
-    static_assert(AcceptedBy<M, P> && AcceptedBy<Missed, P>, "a follower must accept M and Missed");
+    static_assert(AcceptedBy<M, P> && AcceptedBy<Missed, P>,
+                  "a subscriber must accept M and Missed");
   }
 
-  FollowOptions options;
+  SubscribeOptions options;
   // Possible errors: as Ref::tell(); the message is not consumed then.
   std::function<Result<void>(M&)> tell;
   std::function<Result<void>(Missed)> tell_missed;
@@ -80,60 +81,49 @@ class Follower {
 };
 
 template <class M>
-class Output {
+class Topic {
  public:
-  Output() = default;
-  Output(const Output&) = delete;
-  Output& operator=(const Output&) = delete;
-  ~Output() {
+  Topic() = default;
+  Topic(const Topic&) = delete;
+  Topic& operator=(const Topic&) = delete;
+  ~Topic() {
     for (const auto& line : lines_) line->end();
   }
 
-  // Who follows already goes on where it is: so an actor may say so whenever it starts, also after
-  // a restart. Possible errors: overloaded (too many follow).
-  Result<void> add(Follower<M> follower) {
+  // An existing subscription continues, so an actor may subscribe whenever it starts, also after
+  // a restart. Possible errors: overloaded (too many subscribers).
+  Result<void> subscribe(Subscriber<M> subscriber) {
     std::erase_if(lines_, [](const auto& line) { return line->is_over(); });
-    const auto line = std::ranges::find_if(lines_, [&follower](const auto& each) {
-      return each->to.target == follower.target && each->to.address == follower.address;
+    const auto line = std::ranges::find_if(lines_, [&subscriber](const auto& each) {
+      return each->to.target == subscriber.target && each->to.address == subscriber.address;
     });
     if (line != lines_.end()) {
-      (*line)->to.options = follower.options;
+      (*line)->to.options = subscriber.options;
       return {};
     }
-    if (lines_.size() >= followers_max)
-      return fail(Code::overloaded, "too many followers (limit 4096)");
-    lines_.push_back(std::make_shared<Line>(std::move(follower)));
+    if (lines_.size() >= subscribers_max)
+      return fail(Code::overloaded, "too many subscribers (limit 4096)");
+    lines_.push_back(std::make_shared<Line>(std::move(subscriber)));
     return {};
   }
   // It is told nothing more, and not that either.
   template <class P>
-  void remove(const Ref<P>& actor) {
+  void unsubscribe(const Ref<P>& actor) {
     std::erase_if(lines_, [&](const auto& line) {
       if (line->to.target != actor.target() || line->to.address != actor.address()) return false;
       line->ended = true;
       return true;
     });
   }
-  [[nodiscard]] std::size_t followers() const noexcept { return lines_.size(); }
+  [[nodiscard]] std::size_t subscribers() const noexcept { return lines_.size(); }
 
   template <class A>
-  void send(const M& message, Context<A>& context) {
+  void publish(const M& message, Context<A>& context) {
     std::erase_if(lines_, [](const auto& line) { return line->is_over(); });
-    ASPEN_ASSERT(lines_.size() <= followers_max);
+    ASPEN_ASSERT(lines_.size() <= subscribers_max);
     for (const auto& line : lines_) {
       if (!line->take(message) && !line->awaits_room) go_on(line, context);
     }
-  }
-
-  Result<void> subscribe(Follower<M> subscriber) { return add(std::move(subscriber)); }
-  template <class P>
-  void unsubscribe(const Ref<P>& actor) {
-    remove(actor);
-  }
-  [[nodiscard]] std::size_t subscribers() const noexcept { return followers(); }
-  template <class A>
-  void publish(const M& message, Context<A>& context) {
-    send(message, context);
   }
 
  private:
@@ -141,11 +131,11 @@ class Output {
     std::uint64_t missed;  // left out before it
     M message;
   };
-  // What is on its way to one follower.
+  // What is on its way to one subscriber.
   struct Line {
-    explicit Line(Follower<M>&& follower) : to(std::move(follower)) {}
+    explicit Line(Subscriber<M>&& subscriber) : to(std::move(subscriber)) {}
 
-    // Its follower has ended, or was removed.
+    // Its subscriber has ended, or was removed.
     [[nodiscard]] bool is_over() noexcept {
       const Address& who = to.address;
       ended = ended || (who.endpoint != nullptr && !who.endpoint->open(who.generation));
@@ -160,7 +150,7 @@ class Output {
         if (told || ended) return true;
       }
       if (waiting.size() >= to.options.waiting_max) {
-        if (to.options.when_full == WhenFull::refuse_new || waiting.empty()) {
+        if (to.options.when_full == OverflowStrategy::reject_new || waiting.empty()) {
           ++missed;
           return false;
         }
@@ -198,7 +188,7 @@ class Output {
       ASPEN_MAYBE(to.tell_missed(Missed{lost, true}).has_value());
     }
 
-    Follower<M> to;
+    Subscriber<M> to;
     std::deque<Waiting> waiting;
     std::uint64_t missed = 0;  // left out behind all that waits
     bool awaits_room = false;
@@ -217,21 +207,15 @@ class Output {
     }
     // If that is refused, the next message tries again.
     const Result<void> waits =
-        context.when_room(Ref<Protocol<>>(line->to.address), std::chrono::hours(1),
-                          [line](A&, Result<void>&&, Context<A>& own) {
-                            line->awaits_room = false;
-                            if (!line->ended) go_on(line, own);
-                          });
+        context.wait_for_capacity(Ref<Protocol<>>(line->to.address), std::chrono::hours(1),
+                                  [line](A&, Result<void>&&, Context<A>& own) {
+                                    line->awaits_room = false;
+                                    if (!line->ended) go_on(line, own);
+                                  });
     line->awaits_room = waits.has_value();
   }
 
   std::vector<std::shared_ptr<Line>> lines_;
 };
-
-template <class M>
-using Topic = Output<M>;
-template <class M>
-using Subscriber = Follower<M>;
-using SubscribeOptions = FollowOptions;
 
 }  // namespace aspen::actor

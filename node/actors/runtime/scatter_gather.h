@@ -1,8 +1,9 @@
 // Asks several actors the same thing, and goes on with what they said:
 //
-//   asking(context, stores).all(Read{key}, 100ms, then);         each has answered, or failed to
-//   asking(context, stores).quorum(2, Read{key}, 100ms, then);   two have succeeded, or never will
-//   asking(context, stores).any(Read{key}, 100ms, then);         the same for one
+//   const auto gather = scatter_gather(context, stores);
+//   gather.all(Read{key}, 100ms, then);         each has answered, or failed to
+//   gather.quorum(2, Read{key}, 100ms, then);   two have succeeded, or never will
+//   gather.any(Read{key}, 100ms, then);         the same for one
 //
 // `then(A& self, Gathered<Reply>&&, Context<A>&)`, noexcept, runs in the asking actor, once. What
 // is answered afterwards is dropped. It never runs if the asking actor ends or restarts before.
@@ -125,13 +126,9 @@ class Asking {
 };
 
 template <class A, class P>
-[[nodiscard]] Asking<A, P> asking(const Context<A>& context, const std::vector<Ref<P>>& targets) {
-  return {context, targets};
-}
-template <class A, class P>
 [[nodiscard]] Asking<A, P> scatter_gather(const Context<A>& context,
                                           const std::vector<Ref<P>>& targets) {
-  return asking(context, targets);
+  return {context, targets};
 }
 
 }  // namespace aspen::actor

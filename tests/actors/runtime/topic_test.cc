@@ -1,5 +1,5 @@
 // Who follows an output gets everything in order, or is told how much is missing, and where.
-#include "node/actors/runtime/output.h"
+#include "node/actors/runtime/topic.h"
 
 #include <gtest/gtest.h>
 
@@ -21,7 +21,7 @@ struct Price {
   int cents;
 };
 struct Follow {
-  Follower<Price> who;
+  Subscriber<Price> who;
 };
 struct Burst {
   using Reply = std::size_t;  // who follows
@@ -30,13 +30,13 @@ struct Burst {
 struct Crash {};
 
 struct Market final : Actor<Market, Follow, Burst, Crash> {
-  void on(Follow follow) { EXPECT_TRUE(prices.add(std::move(follow.who))); }
+  void on(Follow follow) { EXPECT_TRUE(prices.subscribe(std::move(follow.who))); }
   std::size_t on(Burst burst, Context<Market>& context) {
-    while (next <= burst.last) prices.send(Price{next++}, context);
-    return prices.followers();
+    while (next <= burst.last) prices.publish(Price{next++}, context);
+    return prices.subscribers();
   }
   void on(Crash, Context<Market>& context) { context.fail(Error{Code::corrupt, "a test"}); }
-  Output<Price> prices;
+  Topic<Price> prices;
   int next = 1;
 };
 
@@ -57,7 +57,7 @@ struct OutputLaw : testing::Test {
       sim.spawn<Reader>({.restart = Restart::temporary, .mailbox_capacity = 2}, std::ref(lines))
           .value();
 
-  void follow(FollowOptions options) {
+  void follow(SubscribeOptions options) {
     ASSERT_TRUE(market.tell(Follow{{reader, options}}));
     sim.run_until_idle();
   }
@@ -79,7 +79,7 @@ TEST_F(OutputLaw, WhoeverLosesTheOldestIsToldBeforeTheNext) {
 }
 
 TEST_F(OutputLaw, WhoeverLosesTheNewestIsToldBehindTheLast) {
-  follow({.waiting_max = 2, .when_full = WhenFull::refuse_new});
+  follow({.waiting_max = 2, .when_full = OverflowStrategy::reject_new});
   ASSERT_TRUE(sim.ask(market, Burst{9}));
   sim.run_for(1s);
   ASSERT_TRUE(sim.ask(market, Burst{10}));
@@ -102,13 +102,13 @@ TEST(Output, ActorsOfOtherNodesAreToldApart) {
   Abroad two;
   const Ref<Protocol<Price, Missed>> first(one);
   const Ref<Protocol<Price, Missed>> second(two);
-  Output<Price> output;
-  ASSERT_TRUE(output.add(first));
-  ASSERT_TRUE(output.add(first));
-  ASSERT_TRUE(output.add(second));
-  EXPECT_EQ(output.followers(), 2U);
-  output.remove(first);
-  EXPECT_EQ(output.followers(), 1U);
+  Topic<Price> output;
+  ASSERT_TRUE(output.subscribe(first));
+  ASSERT_TRUE(output.subscribe(first));
+  ASSERT_TRUE(output.subscribe(second));
+  EXPECT_EQ(output.subscribers(), 2U);
+  output.unsubscribe(first);
+  EXPECT_EQ(output.subscribers(), 1U);
 }
 
 struct Rumour {
@@ -117,14 +117,14 @@ struct Rumour {
 };
 struct Gossip final : Actor<Gossip, Follow, Burst> {
   explicit Gossip(Ref<Protocol<Rumour, Missed>> to) {
-    EXPECT_TRUE(rumours.add({to, {.waiting_max = 1}}));
+    EXPECT_TRUE(rumours.subscribe({to, {.waiting_max = 1}}));
   }
   void on(Follow) {}
   std::size_t on(Burst burst, Context<Gossip>& context) {
-    for (int i = 1; i <= burst.last; ++i) rumours.send(Rumour{i}, context);
+    for (int i = 1; i <= burst.last; ++i) rumours.publish(Rumour{i}, context);
     return 0;
   }
-  Output<Rumour> rumours;
+  Topic<Rumour> rumours;
 };
 struct Listener final : Actor<Listener, Rumour, Missed> {
   explicit Listener(Lines& lines) : lines_(lines) {}

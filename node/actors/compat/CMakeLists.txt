@@ -1,1 +1,0 @@
-aspen_module(compat DEPS aspen_tcp)

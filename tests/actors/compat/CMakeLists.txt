@@ -1,1 +1,0 @@
-aspen_test(compat_test LABEL unit DEPS aspen_compat)
