@@ -3,10 +3,10 @@
 #include <chrono>
 
 #include "node/base/flag_words.h"
-#include "node/cli/cluster_status.h"
+#include "node/cli/cluster/cluster_status.h"
+#include "node/cli/cluster/join_meter.h"
 #include "node/cli/completion.h"
-#include "node/cli/control_socket.h"
-#include "node/cli/join_meter.h"
+#include "node/cli/core/control_socket.h"
 
 namespace aspen::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "node/cli/membership.h"
+#include "node/cli/cluster/membership.h"
 
 namespace aspen::cli {
 namespace {

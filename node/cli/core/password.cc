@@ -1,0 +1,34 @@
+#include "node/cli/core/password.h"
+
+#include <unistd.h>
+
+#include <fstream>
+#include <iostream>
+#include <string_view>
+
+namespace aspen::cli {
+
+Password read_password(const std::string& path) {
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  constexpr std::size_t line_bytes_max = 1024;
+  std::ifstream file;
+  if (path != "-") file.open(path, std::ios::binary);
+  std::istream& in = path == "-" ? std::cin : file;
+  if (!in) return tl::unexpected("cannot read " + path);
+  std::string line;
+  for (char c = 0; line.size() < line_bytes_max && in.get(c) && c != '\n';) line.push_back(c);
+  if (line.starts_with(byte_order_mark)) line.erase(0, byte_order_mark.size());
+  if (line.ends_with('\r')) line.pop_back();
+  if (line.empty()) return tl::unexpected(path + ": expected a password in the first line");
+  return line;
+}
+
+Password ask_password(const std::string& prompt, const std::string& otherwise) {
+  if (::isatty(STDIN_FILENO) == 0) return tl::unexpected("a password is required: " + otherwise);
+  const char* const typed = ::getpass(prompt.c_str());
+  if (typed == nullptr || *typed == '\0')
+    return tl::unexpected<std::string>("the password is empty");
+  return typed;
+}
+
+}  // namespace aspen::cli
