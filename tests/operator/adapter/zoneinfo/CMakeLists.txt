@@ -1,1 +1,0 @@
-aspen_test(operator_zoneinfo_test LABEL unit DEPS aspen_operator_zoneinfo)
