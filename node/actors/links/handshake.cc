@@ -332,7 +332,9 @@ Refusal Handshake::check_identity() const {
 
 Refusal Handshake::check_format() const {
   ASPEN_ASSERT(peer_.has_value());
-  if (peer_->format_max >= world_.floor.format) return {};
+  const bool admitted =
+      world_.floor.admits == nullptr || world_.floor.admits(peer_->self.incarnation);
+  if (admitted && peer_->format_max >= world_.floor.format) return {};
   // A request carries no node id, so the member is found by its incarnation.
   const auto member = std::ranges::find_if(world_.members.members, [this](const Member& each) {
     return each.peer.incarnation == peer_->self.incarnation;

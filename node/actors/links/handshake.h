@@ -72,10 +72,12 @@ struct HandshakeSetup {
   wire::Nonce nonce{};  // fresh for every handshake
 };
 
-// Peers that announce less than `format` get no link, neither as members nor for a request.
+// Peers that announce less than `format`, or whose incarnation `admits` rejects, get no link,
+// neither as members nor for a request.
 struct FormatFloor {
   std::uint8_t format = 0;
   const char* advice = "";  // a literal; it follows the peer's name in the refusal
+  bool (*admits)(const Incarnation&) noexcept = nullptr;
 };
 
 // What outlives the handshake; the membership may change meanwhile.

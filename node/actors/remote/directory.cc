@@ -147,8 +147,7 @@ void Directory::join(Session& session, const Member& member,
                      const std::vector<std::uint64_t>& keys) {
   ASPEN_ASSERT(system_ != nullptr);
   const Speaker* const speaks = speaker_for(member.first);
-  if (speaks == nullptr || !session.living() || !speaks->understands(keys, session.format()))
-    return;
+  if (speaks == nullptr || !session.living() || !speaks->understands(keys)) return;
   const actor::AnyRef actor = at(session, member.second, *speaks);
   if (actor.target == nullptr) return;
   // A group that is full here lacks it.
@@ -250,7 +249,7 @@ Result<actor::AnyRef> Directory::find(std::string_view name, const Speaker& spea
   }
   if (best == nullptr) return found;
   const Card& card = best->named.find(name.substr(0, mark))->second;
-  if (!speaks.understands(card.keys, best->session->format())) {
+  if (!speaks.understands(card.keys)) {
     return fail(Code::failed_precondition, "the actor with this name has a different protocol");
   }
   const actor::AnyRef actor = at(*best->session, card.actor, speaks);

@@ -1,7 +1,7 @@
 // A type of message without its type: what a session needs to send one, and to recognise one that
 // arrives. The key of a message is made of its name and of the shape of its fields and answer, so
-// that a node which knows it with other fields says so instead of reading nonsense. In the named
-// format the name includes enclosing classes, and the shape the names of the required fields.
+// that a node which knows it with other fields says so instead of reading nonsense. The name
+// includes enclosing classes, and the shape the names of the required fields.
 #pragma once
 
 #include <cstddef>
@@ -19,31 +19,22 @@ namespace aspen::remote {
 
 struct MessageKind {
   std::string_view name;
-  std::uint32_t name_mark = 0;
   Shape shape = 0;  // 0: it does not travel
   void (*write)(Encoder& out, const void* message) = nullptr;
   void (*print)(std::string& out, Decoder& in) = nullptr;
-  std::uint64_t named_key = 0;
+  std::uint64_t key = 0;
   // Of the name with its namespaces. It tells apart the messages of a protocol that share a key.
   std::uint32_t full_name_mark = 0;
-  // Another message of the protocol has the same key in that format.
-  bool shares_positional_key = false;
-  bool shares_named_key = false;
-  // Of an Effect<M>, without the namespaces of its arguments, which `named_key` includes.
+  bool shares_key = false;  // another message of the protocol has the same key
+  // Of an Effect<M>, without the namespaces of its arguments, which `key` includes.
   // 0: another message of the protocol has the same, or it is no Effect: other templates may need
   // the qualifier to tell namesakes apart.
   std::uint64_t template_key = 0;
 
-  [[nodiscard]] constexpr std::uint64_t key(Format format = Format::positional) const noexcept {
-    return format == Format::named ? named_key : std::uint64_t{name_mark} << 32U | shape;
-  }
-  [[nodiscard]] constexpr bool shares_key(Format format) const noexcept {
-    return format == Format::named ? shares_named_key : shares_positional_key;
-  }
-  // What precedes a message in the named format. An odd one matches only the same full name.
+  // What precedes a message. An odd one matches only the same full name.
   [[nodiscard]] constexpr std::uint32_t qualifier() const noexcept {
     if (template_key != 0) return static_cast<std::uint32_t>(template_key >> 32U);
-    return (full_name_mark & ~1U) | (shares_named_key ? 1U : 0U);
+    return (full_name_mark & ~1U) | (shares_key ? 1U : 0U);
   }
 };
 [[nodiscard]] constexpr std::uint32_t name_mark_of(std::uint64_t key) noexcept {
@@ -100,10 +91,10 @@ inline constexpr bool serializable = shape_of_message<M>() != 0;
 
 template <class M>
 [[nodiscard]] constexpr MessageKind make_kind() noexcept {
-  MessageKind kind{name_of<M>(), mark_of(name_of<M>()), shape_of_message<M>(), nullptr, nullptr};
+  MessageKind kind{name_of<M>(), shape_of_message<M>(), nullptr, nullptr};
   if constexpr (serializable<M>) {
     const std::uint64_t name = mark_of(without_namespaces(actor::type_name<M>()));
-    kind.named_key = name << 32U | shape_of_message<M, Named>();
+    kind.key = name << 32U | shape_of_message<M, Named>();
     kind.full_name_mark = mark_of(actor::type_name<M>());
     if (name_of<M>().starts_with("Effect<")) {
       const std::uint64_t mark = template_mark_of(actor::type_name<M>());
@@ -126,12 +117,8 @@ inline constexpr MessageKind kind_of = make_kind<M>();
 // The same as one of the messages of protocol P.
 template <class M, class... All>
 [[nodiscard]] constexpr MessageKind make_kind_in(actor::Protocol<All...>) noexcept {
-  const auto shared = [](Format format) {
-    return (0 + ... + (kind_of<All>.key(format) == kind_of<M>.key(format) ? 1 : 0)) > 1;
-  };
   MessageKind kind = kind_of<M>;
-  kind.shares_positional_key = shared(Format::positional);
-  kind.shares_named_key = shared(Format::named);
+  kind.shares_key = (0 + ... + (kind_of<All>.key == kind.key ? 1 : 0)) > 1;
   if ((0 + ... + (kind_of<All>.template_key == kind.template_key ? 1 : 0)) > 1)
     kind.template_key = 0;
   return kind;

@@ -15,8 +15,8 @@ cluster::NodeMemory memory_of(const NodeOptions& options, Entropy& entropy) {
   memory.identity.cluster = cluster_of_actors;
   memory.identity.self.id =
       options.address.empty() ? NodeId(entropy.u64() | 1U) : node_id_of(options.address);
-  memory.identity.self.incarnation = with_format(
-      with_discovery({entropy.u64(), entropy.u64()}, options.discovery), options.format);
+  memory.identity.self.incarnation =
+      with_format(with_discovery({entropy.u64(), entropy.u64()}, options.discovery));
   memory.identity.name = options.name;
   memory.client_address = options.address;
   return memory;
@@ -76,6 +76,10 @@ Result<void> Node::start(actor::System& system, std::size_t worker) {
   hub.failure_timeout = options_.failure_timeout;
   hub.linger = options_.linger;
   hub.links.timing = options_.timing;
+  hub.links.floor = {.advice =
+                         "sends positional messages: build it with release 0.5.0 or later, and "
+                         "without the option `format`",
+                     .admits = has_named_format};
   hub.links.listen_address =
       options_.listen_address.empty() ? options_.address : options_.listen_address;
   const bool authenticates = deps_.authenticator.secret() || deps_.transport_authenticates;

@@ -56,9 +56,6 @@ struct NodeOptions {
   // When its System stops, the node waits up to this long for other nodes to acknowledge what was
   // sent to them. What is left then is reported to on_undelivered.
   Duration linger = std::chrono::seconds(5);
-  // The newest encoding of messages that this node uses (codec.h). Two nodes use the older of
-  // their two.
-  Format format = Format::named;
   // Admits peers that prove nothing: a node without a secret may then use brought streams and,
   // without certificates too, addresses beyond loopback.
   bool insecure_peers = false;

@@ -35,17 +35,16 @@ std::string with_limit(const char* what, const char* option, std::size_t limit) 
 }
 
 void write_message(Encoder& out, const MessageKind& kind, const void* message) {
-  if (out.format() == Format::named) out.number(kind.qualifier());
+  out.number(kind.qualifier());
   kind.write(out, message);
 }
 
 }  // namespace
 
-Session::Session(SessionOwner& owner, const PeerId& peer, SessionLimits limits, Format format)
+Session::Session(SessionOwner& owner, const PeerId& peer, SessionLimits limits)
     : owner_(owner),
       peer_(peer),
       limits_(limits),
-      format_(format),
       buffer_full_(fail(Code::overloaded, with_limit("the send buffer for the actor's node is full",
                                                      "waiting_bytes_max", limits.waiting_bytes_max))
                        .value()),
@@ -93,11 +92,6 @@ Result<void> Session::admit(const Distant& to) const noexcept {
 
 Result<void> Session::admit(const Distant& to, const MessageKind& kind) const noexcept {
   if (kind.shape == 0) return tl::unexpected<Error>(not_serializable(kind));
-  if (format_ == Format::positional && kind.shares_positional_key) {
-    return fail(Code::unsupported,
-                "the actor's node uses the positional format, which cannot tell this message from "
-                "another one with the same name and field types: upgrade that node");
-  }
   return admit(to);
 }
 
@@ -107,7 +101,8 @@ Result<std::size_t> Session::write_entry(const Written& head, const W& write) {
   const std::size_t from = text.size();
   const auto encoded_head = encode(EntryHead{0, head.kind, head.to, head.key});
   text.append(encoded_head.data(), encoded_head.size());
-  Encoder out(text, &owner_.refs(), head.kind == EntryKind::notice ? Format::positional : format_);
+  Encoder out(text, &owner_.refs(),
+              head.kind == EntryKind::notice ? Format::positional : Format::named);
   write(out);
   const std::size_t body_bytes = text.size() - from - entry_head_bytes;
   Error error = out.refusal();
@@ -133,7 +128,7 @@ Result<void> Session::tell(Distant& to, const MessageKind& kind, const void* mes
     const ThreadLockGuard guard(lock_);
     const Result<void> admitted = admit(to, kind);
     if (!admitted) return admitted;
-    const auto from = write_entry({EntryKind::tell, to.id, kind.key(format_)},
+    const auto from = write_entry({EntryKind::tell, to.id, kind.key},
                                   [&](Encoder& out) { write_message(out, kind, message); });
     if (!from) return tl::unexpected<Error>(from.error());
     outbox_.commit(*from, to.lane);
@@ -154,7 +149,7 @@ Result<void> Session::ask(Distant& to, const MessageKind& kind, const void* mess
     if (!asks_.make_room(ticked_, expired)) {
       return fail(Code::overloaded, "too many pending requests to the actor's node (limit 262144)");
     }
-    const auto from = write_entry({EntryKind::ask, to.id, kind.key(format_)}, [&](Encoder& out) {
+    const auto from = write_entry({EntryKind::ask, to.id, kind.key}, [&](Encoder& out) {
       out.number(std::uint64_t{0});
       write_message(out, kind, message);
     });
@@ -324,7 +319,7 @@ Session::LifeLeft Session::begin_life() {
     }
     const auto actor = actors_.find(head.to);
     if (head.kind != EntryKind::tell || actor == actors_.end()) return;
-    ++left.tells[{actor->second.speaks->name_of(head.key, format_), one.sent}];
+    ++left.tells[{actor->second.speaks->name_of(head.key), one.sent}];
   });
   std::ranges::sort(left.unsent_asks);
   left.asks = asks_.take_all();

@@ -90,9 +90,7 @@ class SessionOwner {
 
 class Session {
  public:
-  // `format`: of messages and replies. Notices are always positional.
-  Session(SessionOwner& owner, const PeerId& peer, SessionLimits limits,
-          Format format = Format::positional);
+  Session(SessionOwner& owner, const PeerId& peer, SessionLimits limits);
   // The System is gone, and with it all who wait for something. What refs point to is kept until
   // the process ends.
   ~Session();
@@ -100,7 +98,6 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   [[nodiscard]] const PeerId& peer() const noexcept { return peer_; }
-  [[nodiscard]] Format format() const noexcept { return format_; }
 
   // ---- any thread
   // Of the other node; empty until it is known.
@@ -218,7 +215,6 @@ class Session {
   SessionOwner& owner_;
   const PeerId peer_;
   const SessionLimits limits_;
-  const Format format_;
   const Error buffer_full_;
 
   mutable actor::ThreadLock lock_;  // of these

@@ -154,7 +154,7 @@ void Session::on_reply(const Entry& entry) {
     awaited = asks_.take(entry.head.to);
   }
   if (!awaited) return;
-  Decoder in(entry.body, &owner_.refs(), format_);
+  Decoder in(entry.body, &owner_.refs(), Format::named);
   awaited.answer(in);
 }
 
@@ -164,11 +164,11 @@ Result<void> Session::deliver(const Entry& entry) {
     last_id_ = entry.head.to;
   }
   if (last_.speaks == nullptr) return fail(Code::not_found, "the actor has terminated");
-  Decoder in(entry.body, &owner_.refs(), format_);
+  Decoder in(entry.body, &owner_.refs(), Format::named);
   Caller caller{this, life_, 0};
   if (entry.head.kind == EntryKind::ask) caller.ask = in.number<std::uint64_t>();
-  const std::uint32_t qualifier = format_ == Format::named ? in.number<std::uint32_t>() : 0;
-  const auto message = last_.speaks->find(entry.head.key, format_, qualifier);
+  const auto qualifier = in.number<std::uint32_t>();
+  const auto message = last_.speaks->find(entry.head.key, qualifier);
   if (!message) return tl::unexpected<Error>(message.error());
   return (*message)->deliver(last_.actor, in, caller);
 }
@@ -225,7 +225,7 @@ void Session::on_own_notice(Notice&& notice) {
     const ThreadLockGuard guard(lock_);
     const auto actor = actors_.find(refused->actor);
     if (actor == actors_.end()) return;
-    message = actor->second.speaks->name_of(refused->key, format_);
+    message = actor->second.speaks->name_of(refused->key);
   }
   // A code that this program does not know is as good as none.
   const bool known = refused->code > Code::ok && refused->code <= Code::corrupt;

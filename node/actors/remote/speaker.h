@@ -44,19 +44,18 @@ struct Speaker {
   std::span<const Message> messages;
   Represented (*represent)(Session& session, Distant& actor);
 
-  // `qualifier`: MessageKind::qualifier() of the sender, in the named format.
+  // `qualifier`: MessageKind::qualifier() of the sender.
   // Possible errors: unsupported, with words for the sender.
-  [[nodiscard]] Result<const Message*> find(std::uint64_t key, Format format = Format::positional,
-                                            std::uint32_t qualifier = 0) const noexcept;
+  [[nodiscard]] Result<const Message*> find(std::uint64_t key,
+                                            std::uint32_t qualifier) const noexcept;
   // Of a message with this key; empty if there is none.
-  [[nodiscard]] std::string_view name_of(std::uint64_t key, Format format) const noexcept;
+  [[nodiscard]] std::string_view name_of(std::uint64_t key) const noexcept;
   // Possible errors: unsupported (it has messages, and none of them is serializable).
   [[nodiscard]] Result<void> check_serializable() const;
   // What others are told, to know whom they can speak with.
   [[nodiscard]] std::vector<std::uint64_t> keys() const;
   // Whether it has a message in common with one that has these keys, or neither has any.
-  [[nodiscard]] bool understands(const std::vector<std::uint64_t>& keys,
-                                 Format format = Format::positional) const noexcept;
+  [[nodiscard]] bool understands(const std::vector<std::uint64_t>& keys) const noexcept;
 };
 
 // An actor of this node that others know; empty once it has ended.

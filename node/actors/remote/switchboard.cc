@@ -22,16 +22,14 @@ constexpr std::uint64_t format_marker = 0x61737065'6e666d00;
 
 }  // namespace
 
-Incarnation with_format(Incarnation random, Format format) noexcept {
-  if (format != Format::positional) random.high = format_marker | static_cast<std::uint8_t>(format);
+Incarnation with_format(Incarnation random) noexcept {
+  random.high = format_marker | static_cast<std::uint8_t>(Format::named);
   return random;
 }
 
-Format format_of(const Incarnation& incarnation) noexcept {
+bool has_named_format(const Incarnation& incarnation) noexcept {
   const bool marked = (incarnation.high & ~std::uint64_t{0xff}) == format_marker;
-  const bool named =
-      marked && (incarnation.high & 0xffU) >= static_cast<std::uint8_t>(Format::named);
-  return named ? Format::named : Format::positional;
+  return marked && (incarnation.high & 0xffU) >= static_cast<std::uint8_t>(Format::named);
 }
 
 Switchboard::Switchboard(const PeerId& self, Acquaintances acquaintances,
@@ -106,8 +104,7 @@ Session* Switchboard::session_with(const PeerId& peer) {
   const auto known = sessions_.find(peer);
   if (known != sessions_.end()) return known->second.get();
   if (sessions_.size() >= sessions_max) return nullptr;
-  const Format format = std::min(format_of(self_.incarnation), format_of(peer.incarnation));
-  auto made = std::make_unique<Session>(*this, peer, options_.limits, format);
+  auto made = std::make_unique<Session>(*this, peer, options_.limits);
   made->set_name(acquaintances_.name_of(peer.id));
   live_.push_back(made.get());
   return sessions_.emplace(peer, std::move(made)).first->second.get();
@@ -214,14 +211,15 @@ void Switchboard::on_link_event(const cluster::NodeEvent& event) {
   }
 }
 
-// A wrong secret or certificate does not go away by itself, so it is logged too.
+// A wrong secret, certificate or format does not go away by itself, so it is logged too.
 void Switchboard::on_refused(const cluster::NodeEvent& event, const std::string& name) {
   const std::string text = with_option_names(event.text);
-  const bool lasting =
+  const bool outdated = event.error == wire::LinkError::newer_format;
+  const bool unproven =
       event.code == Code::unauthenticated && event.error != wire::LinkError::unknown_member;
-  if (lasting && now() >= next_refusal_logged_) {
+  if ((outdated || unproven) && now() >= next_refusal_logged_) {
     next_refusal_logged_ = now() + refusal_log_interval;
-    log_.warn(component, "authentication failed", {{"why", text}});
+    log_.warn(component, outdated ? "incompatible node" : "authentication failed", {{"why", text}});
   }
   emit({NodeEvent::Kind::refused, name, event.address, text});
 }

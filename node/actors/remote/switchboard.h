@@ -30,11 +30,10 @@ namespace aspen::remote {
 // What one node tells another by casts of node/actors/links.
 inline constexpr wire::CastType cast_actors = 16;
 
-// A node's incarnation names the newest message format that it understands. Every ref and every
-// gossiped entry carries the incarnation, so a message can be encoded before there is a link. A
-// random incarnation, as release 0.2 has it, means the positional format.
-[[nodiscard]] Incarnation with_format(Incarnation random, Format format) noexcept;
-[[nodiscard]] Format format_of(const Incarnation& incarnation) noexcept;
+// A node's incarnation names the newest message format that it understands. A node without this
+// marker gets no link.
+[[nodiscard]] Incarnation with_format(Incarnation random) noexcept;
+[[nodiscard]] bool has_named_format(const Incarnation& incarnation) noexcept;
 
 struct UndeliveredEvent {
   std::string node;

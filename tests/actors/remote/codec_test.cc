@@ -144,10 +144,10 @@ struct Move {
 }  // namespace other
 
 TEST(Codec, TheKeyIsTheNameAndTheFields) {
-  EXPECT_EQ(kind_of<first::Move>.key(), kind_of<same::Move>.key());
-  EXPECT_EQ(kind_of<first::Move>.name_mark, kind_of<other::Move>.name_mark);
-  EXPECT_NE(kind_of<first::Move>.key(), kind_of<other::Move>.key());
-  EXPECT_NE(kind_of<Point>.name_mark, kind_of<first::Move>.name_mark);
+  EXPECT_EQ(kind_of<first::Move>.key, kind_of<same::Move>.key);
+  EXPECT_EQ(name_mark_of(kind_of<first::Move>.key), name_mark_of(kind_of<other::Move>.key));
+  EXPECT_NE(kind_of<first::Move>.key, kind_of<other::Move>.key);
+  EXPECT_NE(name_mark_of(kind_of<Point>.key), name_mark_of(kind_of<first::Move>.key));
   EXPECT_EQ(kind_of<Point>.shape, kind_of<first::Move>.shape);
 }
 

@@ -179,41 +179,28 @@ TEST_F(Evolution, AnOptionalFieldOfAnotherTypeIsAnError) {
   EXPECT_EQ(settle(), Lines());
 }
 
-// ---- with nodes of release 0.2
+// ---- the encodings
 
-TEST(PositionalFormat, KeysAndBytesAreThoseOfTheRelease) {
-  EXPECT_EQ(kind_of<v1::Move>.key(Format::positional), 0x7f2c2a34fd744737U);
-  EXPECT_EQ(kind_of<v2::Pay>.key(Format::positional), 0xc35b072943e1de4cU);
+// Notices use it.
+TEST(PositionalFormat, BytesAreFixed) {
   EXPECT_EQ(encoded(v2::Pay{{{"x"}}, 5, "y"}), std::string("\1\1x\0\5\0\0\0\1\1y", 11));
-  EXPECT_EQ(format_of({0x0123456789abcd02, 1}), Format::positional);
+}
+
+TEST(NamedFormat, TheIncarnationMarksIt) {
+  EXPECT_EQ(with_format({1, 1}), (Incarnation{0x61737065'6e666d02, 1}));
+  EXPECT_TRUE(has_named_format(with_format({1, 1})));
+  EXPECT_FALSE(has_named_format({0x0123456789abcd02, 1}));
 }
 
 // Any compiler must give the same, or programs built with different ones could not talk.
 TEST(NamedFormat, KeysAndBytesAreFixed) {
-  EXPECT_EQ(kind_of<v1::Move>.key(Format::named), 0x7f2c2a343630f9eeU);
+  EXPECT_EQ(kind_of<v1::Move>.key, 0x7f2c2a343630f9eeU);
   EXPECT_EQ(encoded(v2::Move{.to = 2, .from = 1}, nullptr, Format::named),
             std::string("\2\0\0\0\1\0\0\0\0", 9));
   EXPECT_EQ(without_namespaces("a::b::Outer<x::Y>::Inner<int, Z::w>"),
             "Outer<x::Y>::Inner<int, Z::w>");
   EXPECT_EQ(without_namespaces("Suite::Body()::Local"), "Local");
   EXPECT_EQ(without_namespaces("(anonymous namespace)::add"), "add");
-}
-
-TEST_F(Evolution, APositionalReceiverIsNotSentWhatItWouldConfuse) {
-  b.options.format = Format::positional;
-  const auto it =
-      connect<Protocol<Deposit::Request, Withdraw::Request, v1::Pay>, Deposit::Request, v1::Pay>();
-  EXPECT_EQ(it.tell(Withdraw::Request{1}).error().code, Code::unsupported);
-  EXPECT_EQ(a.system().ask(it, v1::Pay{{{"x"}}, 5}).value().name, "x");
-}
-
-TEST_F(Evolution, WhatAPositionalSenderCannotTellApartIsRejected) {
-  a.options.format = Format::positional;
-  const auto it = connect<Protocol<Withdraw::Request, v1::Move>, Deposit::Request,
-                          Withdraw::Request, v1::Move>();
-  ASSERT_TRUE(it.tell(Withdraw::Request{1}) && it.tell(v1::Move{1, 2}));
-  EXPECT_EQ(settle(), Lines{"v1::Move Move(1, 2)"});
-  EXPECT_EQ(a.undelivered.size(), 1U);
 }
 
 // ---- types that cannot be sent
