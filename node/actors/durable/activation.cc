@@ -203,10 +203,7 @@ Changes Activation::take_changes(Environment& environment) {
     if (!record_.state && needed && !record_.reminders.contains(cleanup)) {
       remind({cleanup, environment.dedup_window, Message{}}, environment);
     }
-    if (receipts_.needs_log()) {
-      receipts_.save_log(environment.layout.receipts(key_), environment.use_receipt_log,
-                         operations);
-    }
+    if (receipts_.needs_log()) receipts_.save_log(environment.layout.receipts(key_), operations);
     receipts_.save(record_);
     if (record_.state || !record_.reminders.empty()) {
       operations.emplace_back(store::Put{environment.layout.state(key_), encode(record_)});

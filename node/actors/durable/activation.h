@@ -43,7 +43,6 @@ struct Environment {
   RetryPolicy retry;
   Prng prng;
   WallTime now = {};
-  bool use_receipt_log = false;
   std::optional<std::uint64_t> attempts_epoch = {};
   // Together they make the keys of mail unique.
   HostId host = 0;

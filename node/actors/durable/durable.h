@@ -220,7 +220,6 @@ class Context<E> {
     if (period <= Duration::zero()) {
       effects_.fault = Error{Code::invalid_argument, "a reminder's period must be positive"};
     }
-    // Without a kind, because release 0.3 would deliver it once.
     effects_.reminders.push_back({std::move(name), first_delay, encode(message, 0), period});
   }
   void cancel_reminder(std::string name) {

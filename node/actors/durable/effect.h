@@ -136,7 +136,7 @@ Result<void> run_effects(remote::Node& node, actor::Ref<P> actor,
                          const EffectOptions& options = {}) {
   static_assert(actor::AcceptedBy<Effect<M>, P>, "the actor must list Effect<M> as a message");
   if (!actor) return fail(Code::invalid_argument, "the ref of the effect's actor is empty");
-  return add_runner(node, {message_type<M>(), options, sender_to<M>(actor), !actor.remote()});
+  return add_runner(node, {message_type<M>(), options, sender_to<M>(actor)});
 }
 
 // Looks the actor up for each attempt, because a remote ref ends with its process.

@@ -68,31 +68,15 @@ Delivery* EffectQueue::find(std::uint64_t attempt) {
   return found == attempts_.end() ? nullptr : &found->second.effect;
 }
 
-void EffectQueue::sent(std::uint64_t attempt, const AttemptToken& token, bool local, Instant now) {
-  local_ = local;
-  reports_starts_ |= local;
+void EffectQueue::sent(std::uint64_t attempt, const AttemptToken& token, Instant now) {
   attempts_.at(attempt).token = token;
-  if (!reports_starts_ || mutant_active(Mutant::queue_time_counts)) {
+  if (mutant_active(Mutant::queue_time_counts)) {
     attempts_.at(attempt).deadline = now + options_.timeout;
   }
 }
 
 void EffectQueue::queued(std::uint64_t attempt, actor::Responder<void>&& watcher) {
   attempts_.at(attempt).watchers.push_back(std::move(watcher));
-  expect_starts();
-}
-
-void EffectQueue::queued_late(std::uint64_t attempt) {
-  if (expired_unreported_.contains(attempt)) expect_starts();
-}
-
-void EffectQueue::expect_starts() {
-  expired_unreported_.clear();
-  if (std::exchange(reports_starts_, true) || mutant_active(Mutant::queue_time_counts)) return;
-  // A node decodes only the first message that waits for a full mailbox.
-  for (auto& [number, each] : attempts_) {
-    if (!each.started) each.deadline = Instant::never();
-  }
 }
 
 void EffectQueue::started(std::uint64_t attempt, Instant now) {
@@ -103,21 +87,13 @@ void EffectQueue::started(std::uint64_t attempt, Instant now) {
 std::optional<Delivery> EffectQueue::answered(std::uint64_t attempt, Code code, Instant now) {
   const Attempt& own = attempts_.at(attempt);
   const bool probe = code == Code::cancelled && own.token->cancelled();
-  const bool rejected = reports_starts_ && is_rejection(code);
-  if (!own.started && (probe || rejected)) {
+  if (!own.started && (probe || is_rejection(code))) {
     ++waiting_of_[waiting_.emplace_front(remove(attempt).effect).mail.to];
     if (!probe) window_ = attempts_.size();
     resume_at_ = now + rejection_pause;
     return std::nullopt;
   }
   if (window_) ++*window_;
-  // The actor may have been replaced by an older release.
-  if (code == Code::ok && !own.started && !local_ && std::exchange(reports_starts_, false)) {
-    for (auto& [number, each] : attempts_) {
-      if (each.token && each.watchers.empty())
-        each.deadline = std::min(each.deadline, now + options_.timeout);
-    }
-  }
   if (now <= (own.started ? *own.started + options_.timeout : own.deadline)) {
     answered_in_time_ = std::max(answered_in_time_, attempt);
     grace_ = {};
@@ -143,9 +119,6 @@ std::vector<Delivery> EffectQueue::expired(Instant now) {
       if (now < std::max(retry_at_, attempt.deadline + grace_)) continue;
       retry_at_ = now + options_.timeout;
     }
-    if (!reports_starts_) expired_unreported_.insert(number);
-    if (expired_unreported_.size() > waiting_max)
-      expired_unreported_.erase(expired_unreported_.begin());
     effects.push_back(remove(number).effect);
   }
   return effects;

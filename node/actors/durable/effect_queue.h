@@ -17,7 +17,6 @@
 #include <list>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -51,10 +50,8 @@ class EffectQueue {
   void reserve(std::uint64_t attempt, Delivery effect, const EffectOptions& options);
   // Null if the attempt is over.
   [[nodiscard]] Delivery* find(std::uint64_t attempt);
-  void sent(std::uint64_t attempt, const AttemptToken& token, bool local, Instant now);
+  void sent(std::uint64_t attempt, const AttemptToken& token, Instant now);
   void queued(std::uint64_t attempt, actor::Responder<void>&& watcher);
-  // For an attempt that is over, of any queue.
-  void queued_late(std::uint64_t attempt);
   void started(std::uint64_t attempt, Instant now);
   // Nothing if the attempt was rejected: the effect waits again.
   [[nodiscard]] std::optional<Delivery> answered(std::uint64_t attempt, Code code, Instant now);
@@ -77,18 +74,12 @@ class EffectQueue {
     Instant deadline = Instant::never();
   };
 
-  void expect_starts();
-
   std::list<Delivery> waiting_;
   std::map<std::uint64_t, Attempt> attempts_;
   // By entity, without zeros.
   std::map<std::string, std::size_t> waiting_of_;
   std::map<std::string, std::size_t> attempts_of_;
   EffectOptions options_;
-  // An actor of release 0.4 does not report starts, so its timeouts begin with the sending.
-  bool reports_starts_ = false;
-  std::set<std::uint64_t> expired_unreported_;  // the latest `waiting_max`
-  bool local_ = false;
   std::optional<std::size_t> window_;  // after a rejection
   Instant resume_at_;
   std::uint64_t answered_in_time_ = 0;  // the latest such attempt

@@ -211,7 +211,6 @@ void Host::on(ViewChanged&& changed, Ctx& context) {
   const bool restored = view_ != nullptr && changed.view->revision < view_->revision;
   view_ = std::move(changed.view);
   if (restored && session_.lease != 0) lose_session(context, true);
-  environment_.use_receipt_log = !view_->has_old_host;
   environment_.attempts_epoch = view_->attempts_epoch;
   check_compaction(context);
   join(context);

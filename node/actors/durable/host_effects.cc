@@ -158,7 +158,7 @@ void Host::send_attempt(EffectQueue& queue, std::uint64_t attempt, const Ctx& co
   // that succeed. So a cancelled attempt passes through its queue first.
   LateEffects::Entry* const late = late_.find(*mail.effect);
   if (late != nullptr && std::exchange(late->needs_probe, false)) token.cancel();
-  queue.sent(attempt, token, runner.local, context.now());
+  queue.sent(attempt, token, context.now());
   auto answer = [host = context.self().address(), key = *mail.effect,
                  attempt](Result<Message>&& result) {
     // It must not be lost to a full mailbox: an attempt that has not started has no timeout.
@@ -191,7 +191,6 @@ EffectQueue* Host::queue_of(std::uint64_t attempt) {
 void Host::on(AttemptQueued queued, actor::Responder<void>&& watcher, Ctx&) {
   if (EffectQueue* const queue = queue_of(queued.attempt))
     return queue->queued(queued.attempt, std::move(watcher));
-  for (auto& [name, queue] : session_.effects) queue.queued_late(queued.attempt);
   watcher.reply();
 }
 

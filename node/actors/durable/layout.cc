@@ -56,6 +56,10 @@ Result<Mail> decode_mail(std::string_view bytes) {
 // An application may change its secret while no host runs, and may take a name in a rolling
 // upgrade.
 Result<void> View::admits(const Application& own) const {
+  if (has_old_host) {
+    return fail(Code::failed_precondition,
+                "a host of release 0.3 runs these entities: stop it, or upgrade it to 0.5.0 first");
+  }
   if (!application) return {};
   const auto refuse = [](const std::string& whose) {
     return fail(Code::failed_precondition,

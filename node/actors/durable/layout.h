@@ -8,7 +8,7 @@
 //   state/KEY                         a Record
 //   ids/ LENGTH KEY NUMBER            a segment of the entity's receipt log
 //   inbox/SHARD/DUE/STAMP/ID          a Mail; DUE is 0 for a post, and the time of a reminder
-//   inbox/SHARD.effects/DUE/STAMP/ID  an effect's Mail, which release 0.3 does not see
+//   inbox/SHARD.effects/DUE/STAMP/ID  an effect's Mail
 //   dead/ID                           the Mail of a dead letter
 //
 // Numbers are hexadecimal and of fixed width, so that keys sort by them. Values use the named
@@ -116,7 +116,8 @@ struct View {
   store::Revision application_revision = 0;
   std::optional<std::uint64_t> attempts_epoch;
 
-  // Possible errors: failed_precondition (the entities belong to another application).
+  // Possible errors: failed_precondition (the entities belong to another application, or an old
+  // host runs them).
   [[nodiscard]] Result<void> admits(const Application& own) const;
   [[nodiscard]] bool records_attempts_of(const Mail& effect) const noexcept {
     return attempts_epoch && effect.attempts_epoch == attempts_epoch;

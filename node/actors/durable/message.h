@@ -49,7 +49,7 @@ template <class T>
               bytes.size());
 }
 
-// A host of release 0.3 finds the handler by `kind`, and without one leaves the message waiting.
+// `kind` selects among handlers of the same name; 0: the first that can read the message.
 // Possible errors: as encode_value().
 template <class M>
 [[nodiscard]] Result<Message> stored_message(const M& message, std::uint64_t kind = 0) {

@@ -163,15 +163,14 @@ std::size_t Receipts::garbage_segments() const noexcept {
   return count;
 }
 
-void Receipts::save_log(const std::string& prefix, bool use_log,
-                        std::vector<store::Operation>& out) {
-  if (const std::size_t count = use_log ? garbage_segments() : log_.size(); count > 0) {
+void Receipts::save_log(const std::string& prefix, std::vector<store::Operation>& out) {
+  if (const std::size_t count = garbage_segments(); count > 0) {
     const std::uint64_t kept = log_[count - 1].number + 1;
     out.emplace_back(store::Delete{prefix, prefix + hex(kept, segment_digits)});
     log_.erase(log_.begin(), log_.begin() + static_cast<std::ptrdiff_t>(count));
     for (Entry& entry : entries_) entry.segment = entry.segment < kept ? 0 : entry.segment;
   }
-  if (!use_log || !outgrow_record()) return;
+  if (!outgrow_record()) return;
   std::vector<Receipt> appended;
   log_.push_back({++last_segment_, 0});
   for (Entry& entry : entries_) {
@@ -182,7 +181,7 @@ void Receipts::save_log(const std::string& prefix, bool use_log,
   out.emplace_back(store::Put{prefix + hex(last_segment_, segment_digits), encode(appended)});
 }
 
-// Release 0.3 reads no log. `forgotten` makes it refuse the calls whose receipts are there.
+// `forgotten` makes a reader that knows no log refuse the calls whose receipts are there.
 void Receipts::save(Record& record) {
   record.forgotten = evicted_;
   record.evicted = log_.empty() ? std::nullopt : std::optional(evicted_);

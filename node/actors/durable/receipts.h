@@ -48,9 +48,8 @@ class Receipts {
   void add(const Call& call, std::string answer);
   void prune(std::int64_t horizon);
 
-  // Appends the changes of the log, whose keys begin with `prefix`. Without `use_log`, all receipts
-  // move to the record.
-  void save_log(const std::string& prefix, bool use_log, std::vector<store::Operation>& out);
+  // Appends the changes of the log, whose keys begin with `prefix`.
+  void save_log(const std::string& prefix, std::vector<store::Operation>& out);
   // Whether save_log() has anything to do.
   [[nodiscard]] bool needs_log() const noexcept { return !log_.empty() || outgrow_record(); }
   // Gives the record the receipts that are not in the log.

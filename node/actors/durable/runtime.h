@@ -23,7 +23,7 @@
 
 namespace aspen::durable {
 
-// Part of an effect's reason, not a field, so that release 0.4 reads the stored EffectFailed.
+// Part of an effect's reason in the stored EffectFailed.
 inline constexpr const char* outcome_unknown_suffix = "; an attempt may have taken effect";
 
 // Identifies a type of entity within one program.
@@ -76,7 +76,6 @@ struct EffectRunner {
   MessageType type;
   EffectOptions options;
   std::function<void(const EffectAttempt&, actor::Responder<Message>&&)> start;
-  bool local = false;  // the actor is in this process
 };
 
 struct Behavior {

@@ -391,15 +391,6 @@ struct Charge {
   using Reply = Do;
   int cents = 0;
 };
-// As release 0.4 declares it.
-template <class M>
-struct Effect {
-  using Reply = Do;
-  M request;
-  std::string idempotency_key;
-  std::string entity;
-  std::uint32_t attempt = 1;
-};
 struct Gateway : actor::Actor<Gateway, Effect<Charge>> {
   void on(const Effect<Charge>& effect, actor::Responder<Do>&& to, actor::Context<Gateway>&) {
     effect.attempt == 1 ? void(unanswered = std::move(to)) : to.reply(Do{"$"});
@@ -408,7 +399,7 @@ struct Gateway : actor::Actor<Gateway, Effect<Charge>> {
 };
 }  // namespace provider
 
-TEST_F(EffectTest, ARemoteActorMayLackTheTokenAndUseAnotherNamespace) {
+TEST_F(EffectTest, ARemoteActorMayUseAnotherNamespace) {
   before_host = [](remote::SimNode& node) {
     must(run_effects<Charge, actor::ProtocolOf<Cashier>>(node.node(), "gateway"));
   };

@@ -90,24 +90,19 @@ TEST_F(ReceiptsTest, ARequestWhoseReplyIsForgottenDoesNotRunAgain) {
   EXPECT_EQ(text("k"), "xxxxxx");
 }
 
-TEST_F(ReceiptsTest, TheyStayInTheRecordWhileAHostOfRelease03Runs) {
+TEST_F(ReceiptsTest, TheyMoveToTheLogAndNoRequestRunsBesideAHostThatReadsNone) {
   start();
-  const auto record = [&] {
-    return decode_record(store.contents().items().at(layout.state("k")).value).value();
-  };
   for (const char* id : {"1", "2", "3"}) ask("k", Do{"x"}, id).value();
-  EXPECT_TRUE(record().receipts.empty());
-  EXPECT_GT(record().forgotten, (nodes.world().wall() + -1s).ns);
-  // With the id of the running host, so that no shard moves.
+  const Record record = decode_record(store.contents().items().at(layout.state("k")).value).value();
+  EXPECT_TRUE(record.receipts.empty());
+  EXPECT_GT(record.forgotten, (nodes.world().wall() + -1s).ns);
   const std::string host = store.contents().items().at(layout.owner(0)).value;
   const store::LeaseId lease =
       store.contents().apply(store::Grant{1h}, nodes.world().now())->lease.id;
   put({layout.host(lease), host, lease});
   nodes.run_for(1s);
-  ask("k", Do{"x"}, "4").value();
-  EXPECT_EQ(record().receipts.size(), 4U);
-  EXPECT_EQ(record().forgotten, 0);
-  EXPECT_EQ(stored("ids/"), 0);
+  EXPECT_TRUE(
+      std::string(ask("k", Do{"x"}, "4").error().what).starts_with("a host of release 0.3"));
 }
 
 }  // namespace
