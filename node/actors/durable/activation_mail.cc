@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "node/actors/durable/activation.h"
+#include "node/actors/durable/mail_type.h"
 #include "node/actors/durable/mutants.h"
 #include "node/base/backoff.h"
 
@@ -14,49 +15,6 @@ Mail mail_of(std::string to, Message message) {
   Mail mail{std::move(to), message.encoded.kind, std::move(message.encoded.payload)};
   if (message.schema != nullptr) mail.signature = message.schema->signature;
   return mail;
-}
-
-bool has_name_of(const Behavior::Handler& handler, const Mail& mail) noexcept {
-  return mail.signature ? handler.type.schema->signature.name == mail.signature->name
-                        : remote::name_mark_of(handler.kind) == remote::name_mark_of(mail.kind);
-}
-
-// Release 0.3 stored one hash of the fields and the reply. If the handler's return type has changed
-// since, only a guess of the former type can show that the fields are the same.
-std::string check_kind(const Behavior::Handler& handler, std::uint64_t kind) {
-  const Signature& own = handler.type.schema->signature;
-  if (kind == handler.kind) return {};
-  for (const remote::Shape reply :
-       {named_shape<void>, named_shape<bool>, named_shape<int>, named_shape<unsigned>,
-        named_shape<long>, named_shape<std::size_t>, named_shape<double>,
-        named_shape<std::string>}) {
-    if (remote::shape_of_parts('>', own.shape, reply) == static_cast<remote::Shape>(kind))
-      return {};
-  }
-  return own.name + " had other fields or another reply when the message was stored";
-}
-
-std::string name_of_message(const Mail& mail, const Behavior& behavior) {
-  if (mail.signature) return mail.signature->name;
-  for (const Behavior::Handler& handler : behavior.handlers) {
-    if (has_name_of(handler, mail)) return handler.type.schema->signature.name;
-  }
-  return "#" + hex(remote::name_mark_of(mail.kind), 8);
-}
-
-// Several releases of a message may have handlers, under one name in different namespaces.
-Result<Behavior::Handler> handler_for(const Mail& mail, const Behavior& behavior) {
-  std::string why;
-  std::optional<Behavior::Handler> found;
-  for (const Behavior::Handler& handler : behavior.handlers) {
-    if (!has_name_of(handler, mail)) continue;
-    why = mail.signature ? check_message(*handler.type.schema, *mail.signature)
-                         : check_kind(handler, mail.kind);
-    if (why.empty() && (!found || handler.kind == mail.kind)) found = handler;
-  }
-  if (found) return *found;
-  if (why.empty()) why = "the entity does not list the message " + name_of_message(mail, behavior);
-  return fail(Code::unsupported, why);
 }
 
 }  // namespace
@@ -120,7 +78,7 @@ std::optional<WallTime> Activation::on_failure(Delivery& delivery, const Failure
   mail.failures = mail.failures.value_or(0) + 1;
   mail.attempted_by.reset();
   Mail dead = mail;
-  dead.death = {name_of_message(mail, environment.behavior), {}, why.reason, environment.now};
+  dead.death = {type_name_of(mail, environment.behavior), {}, why.reason, environment.now};
   if (mail.outcome_unknown) dead.death->reason += outcome_unknown_suffix;
   // A damaged record cannot follow its reminder to another key.
   if (why.final || *mail.failures >= policy.attempts || (mail.reminder && damaged_)) {

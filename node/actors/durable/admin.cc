@@ -3,7 +3,7 @@
 #include <array>
 #include <string_view>
 
-#include "node/actors/durable/layout.h"
+#include "node/actors/durable/mail_type.h"
 
 namespace aspen::durable {
 
@@ -47,11 +47,10 @@ Result<std::string> payload_of(const std::optional<std::string>& body, const Sch
   const Result<Mail> mail = decode_mail(body.value_or(""));
   if (!mail) return fail(Code::failed_precondition, "the message's body is missing or damaged");
   const std::string& name = schema.signature.name;
-  if (mail->signature ? mail->signature->name != name
-                      : remote::name_mark_of(mail->kind) != remote::mark_of(name)) {
+  if (!has_type_name(*mail, name)) {
     return fail(Code::invalid_argument, "the message is not of type " + name);
   }
-  const std::string why = mail->signature ? check_message(schema, *mail->signature) : "";
+  const std::string why = check_signature(*mail, schema);
   if (!why.empty()) return fail(Code::failed_precondition, why);
   return mail->payload;
 }
