@@ -1,7 +1,7 @@
 // Errors are values. A Code is ordered by what the caller may conclude: the request certainly did
 // not take effect, its outcome is unknown, or a definite answer about the stored state was given.
 // `what` says what was wrong and, for bad input, what is accepted. An Error owns the text that it
-// is initialized with; a string literal costs no allocation.
+// is initialized with; a constexpr Error costs no allocation.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
-#include <tuple>
 #include <type_traits>
 
 #include "node/base/error_text.h"
@@ -100,13 +99,6 @@ using Result = tl::expected<T, Error>;
   return fail(code, what.c_str(), detail);
 }
 
-// A structured binding has code, what and detail, without the owner.
-template <std::size_t index, class E>
-requires std::is_same_v<std::remove_cvref_t<E>, Error>
-[[nodiscard]] constexpr auto& get(E&& error) noexcept {
-  return std::get<index>(std::tie(error.code, error.what, error.detail));
-}
-
 }  // namespace aspen
 
 // tl::expected forgets noexcept on the move constructor for void, which a message needs.
@@ -117,9 +109,3 @@ struct tl::detail::expected_move_base<void, aspen::Error, false>
   expected_move_base() = default;
   expected_move_base(const expected_move_base&) noexcept = default;  // it also serves for moves
 };
-
-template <>
-struct std::tuple_size<aspen::Error> : std::integral_constant<std::size_t, 3> {};
-template <std::size_t index>
-struct std::tuple_element<index, aspen::Error>
-    : std::tuple_element<index, std::tuple<aspen::Code, const char*, std::uint64_t>> {};

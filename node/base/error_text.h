@@ -1,4 +1,4 @@
-// Keeps the text of an Error alive. A string literal needs nothing; any other text is copied once
+// Keeps the text of an Error alive. That of a constant needs nothing; any other text is copied once
 // and shared by all copies of the Error.
 //
 // Thread: any. Out of memory ends the process.

@@ -9,7 +9,6 @@ namespace aspen {
 
 enum class Reason : std::uint8_t {
   none,
-  awaits_init,       // the node has no cluster yet
   quorum_loss,       // the member does not reach a majority of the voters
   learner_behind,    // a learner has to catch up before it votes
   login_required,    // the request has no user
@@ -31,7 +30,7 @@ enum class Reason : std::uint8_t {
 [[nodiscard]] std::string_view to_string(Reason reason) noexcept;
 // Reason::none for a name that this release does not know.
 [[nodiscard]] Reason parse_reason(std::string_view name) noexcept;
-// For a message that came without a reason: from etcd, or from Aspen before 0.4.0.
-[[nodiscard]] Reason legacy_reason(std::string_view message) noexcept;
+// For a message that came without a reason: from etcd, or with a rejected watch.
+[[nodiscard]] Reason reason_of_etcd_text(std::string_view message) noexcept;
 
 }  // namespace aspen

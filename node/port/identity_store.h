@@ -5,8 +5,6 @@
 // for a moment.
 #pragma once
 
-#include <cstdint>
-
 #include "node/base/error.h"
 #include "node/base/identity.h"
 
@@ -25,15 +23,5 @@ class IdentityStore {
   [[nodiscard]] virtual Result<Identity> load_plan() = 0;
   [[nodiscard]] virtual Result<void> save_plan(const Identity& plan) = 0;
 };
-
-// Whether the log from entry 1 on can rebuild the state.
-enum class InitialState : std::uint8_t { empty, maybe_restored };
-
-// A restore has a single founder. Only that member's plan of Init proves that it began empty.
-[[nodiscard]] inline InitialState initial_state_of(const Identity& identity, IdentityStore& store) {
-  if (identity.joined || identity.bootstrap.members.size() > 1) return InitialState::empty;
-  const Result<Identity> plan = store.load_plan();
-  return plan && plan->self == identity.self ? InitialState::empty : InitialState::maybe_restored;
-}
 
 }  // namespace aspen

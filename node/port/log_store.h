@@ -69,7 +69,7 @@ struct LogRecovered {
 struct LogDamage {
   std::string file;  // a path, or the directory
   std::uint64_t offset = 0;
-  const char* what = "";
+  std::string what = {};
 };
 
 // One line, without a full stop.

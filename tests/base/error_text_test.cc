@@ -9,10 +9,10 @@
 namespace aspen {
 namespace {
 
-TEST(ErrorText, ALiteralIsNotCopied) {
-  const char* const literal = "a literal";
-  EXPECT_EQ(fail(Code::not_found, literal).value().what, literal);
-  static_assert(Error{Code::not_found, "constant"}.what[0] == 'c');
+TEST(ErrorText, ThatOfAConstantIsNotCopied) {
+  static constexpr Error constant{Code::not_found, "constant"};
+  const Result<void> result = tl::unexpected(constant);
+  EXPECT_EQ(result.error().what, constant.what);
 }
 
 TEST(ErrorText, OutlivesItsSourceHoweverTheErrorIsMade) {
@@ -39,8 +39,7 @@ TEST(ErrorText, SurvivesAssignmentsOfResults) {
   plain = fail(Code::overloaded, std::string("second"));
   plain = Result<void>(fail(Code::unavailable, plain.error().what, 7));
   EXPECT_STREQ(valued.error().what, "first");
-  const auto& [code, what, detail] = plain.error();
-  EXPECT_EQ((Error{code, what, detail}), (Error{Code::unavailable, "second", 7}));
+  EXPECT_EQ(plain.error(), (Error{Code::unavailable, "second", 7}));
 }
 
 TEST(ErrorText, AResultWithoutValueMovesWithoutExceptions) {

@@ -12,10 +12,9 @@ TEST(Reason, NamesAreReadAsTheyAreWritten) {
   EXPECT_EQ(parse_reason("of_a_later_release"), Reason::none);
 }
 
-TEST(Reason, MessagesOfReleasesWithoutReasonsAreRecognised) {
-  EXPECT_EQ(legacy_reason("aspenctl: s3://b belongs to another cluster"), Reason::foreign_location);
-  EXPECT_EQ(legacy_reason("etcdserver: invalid auth token"), Reason::token_invalid);
-  EXPECT_EQ(legacy_reason("aspenctl: no room"), Reason::none);
+TEST(Reason, OnlyEtcdsMessagesAreRecognised) {
+  EXPECT_EQ(reason_of_etcd_text("etcdserver: invalid auth token"), Reason::token_invalid);
+  EXPECT_EQ(reason_of_etcd_text("aspenctl: s3://b belongs to another cluster"), Reason::none);
 }
 
 }  // namespace

@@ -1,40 +1,14 @@
 #include "node/actors/remote/words.h"
 
-#include <memory>
-#include <set>
 #include <string>
 #include <utility>
 
-#include "node/actors/runtime/detail/thread_lock.h"
 #include "node/base/text.h"
 
 namespace aspen::remote {
 
-namespace {
-
-struct Words {
-  actor::ThreadLock lock;
-  std::set<std::string, std::less<>> kept;
-};
-
-}  // namespace
-
 Error received_error(Code code, std::string_view text, std::uint64_t detail) {
-  constexpr std::size_t interned_max = 4096;
-  constexpr std::size_t interned_bytes_max = 512;
-  // Never destroyed: errors are printed until the very end.
-  static Words& words = *std::make_unique<Words>().release();
-  const actor::ThreadLockGuard guard(words.lock);
-  auto found = words.kept.find(text);
-  if (found == words.kept.end()) {
-    if (words.kept.size() >= interned_max || text.size() > interned_bytes_max) {
-      return fail(code, std::string(text.substr(0, word_bytes_max)), detail).value();
-    }
-    found = words.kept.emplace(text).first;
-  }
-  Error error{.code = code, .detail = detail};
-  error.what = found->c_str();
-  return error;
+  return fail(code, std::string(text.substr(0, word_bytes_max)), detail).value();
 }
 
 std::string with_option_names(std::string text) {

@@ -14,8 +14,7 @@ namespace aspen::remote {
 
 inline constexpr std::size_t word_bytes_max = 4096;
 
-// An error from another node, an entity or a store. The first short texts are interned, because
-// programs written for release 0.4 keep such an error's `what` as they would a literal.
+// An error from another node, an entity or a store, with at most word_bytes_max of its text.
 [[nodiscard]] Error received_error(Code code, std::string_view text, std::uint64_t detail = 0);
 
 // The links and transports name the flags of aspen-node in their errors. This gives the text with
