@@ -1,116 +1,20 @@
 #include "node/base/written_text.h"
 
-#include <cstdint>
-#include <optional>
-
 #include "node/base/assert.h"
 
 namespace aspen {
 
-namespace {
-
-enum class Encoding : std::uint8_t { bytes, utf16_little, utf16_big, utf32 };
-
-struct Detected {
-  Encoding encoding = Encoding::bytes;
-  std::size_t mark_bytes = 0;
-};
-
-Detected detect(std::string_view bytes) {
-  using namespace std::string_view_literals;
-  if (bytes.starts_with("\xef\xbb\xbf"sv)) return {Encoding::bytes, 3};
-  if (bytes.starts_with("\xff\xfe\0\0"sv)) return {Encoding::utf32, 4};
-  if (bytes.starts_with("\xff\xfe"sv)) return {Encoding::utf16_little, 2};
-  if (bytes.starts_with("\xfe\xff"sv)) return {Encoding::utf16_big, 2};
-  // Without a mark: what people write here begins with two characters of ASCII.
-  if (bytes.size() < 4 || bytes.size() % 2 != 0) return {};
-  const auto zero = [&bytes](std::size_t i) { return bytes[i] == '\0'; };
-  if (!zero(0) && zero(1) && !zero(2) && zero(3)) return {Encoding::utf16_little, 0};
-  if (zero(0) && !zero(1) && zero(2) && !zero(3)) return {Encoding::utf16_big, 0};
-  return {};
-}
-
-void append_utf8(std::uint32_t character, std::string& out) {
-  ASPEN_ASSERT(character <= 0x10ffff);
-  const auto append = [&out](std::uint32_t byte) { out += static_cast<char>(byte); };
-  const auto follow = [&append, character](unsigned shift) {
-    append(0x80U | ((character >> shift) & 0x3fU));
-  };
-  if (character < 0x80) return append(character);
-  if (character < 0x800) {
-    append(0xc0U | (character >> 6U));
-    return follow(0);
-  }
-  if (character < 0x10000) {
-    append(0xe0U | (character >> 12U));
-    follow(6);
-    return follow(0);
-  }
-  append(0xf0U | (character >> 18U));
-  follow(12);
-  follow(6);
-  follow(0);
-}
-
-// Nothing if it is cut off, or a surrogate stands alone.
-std::optional<std::string> decode_utf16(std::string_view bytes, Encoding encoding) {
-  if (bytes.size() % 2 != 0) return std::nullopt;
-  const std::size_t high = encoding == Encoding::utf16_big ? 0 : 1;
-  const auto unit = [&bytes, high](std::size_t i) -> std::uint32_t {
-    const auto byte = [&bytes](std::size_t at) { return static_cast<unsigned char>(bytes[at]); };
-    return (std::uint32_t{byte(i + high)} << 8U) | byte(i + 1 - high);
-  };
-  std::string text;
-  for (std::size_t i = 0; i < bytes.size(); i += 2) {
-    std::uint32_t character = unit(i);
-    if (character >= 0xd800 && character < 0xe000) {
-      const std::uint32_t second = i + 2 < bytes.size() ? unit(i + 2) : 0;
-      if (character >= 0xdc00 || second < 0xdc00 || second >= 0xe000) return std::nullopt;
-      character = 0x10000 + ((character - 0xd800) << 10U) + (second - 0xdc00);
-      i += 2;
-    }
-    append_utf8(character, text);
-  }
-  return text;
-}
-
-std::string with_unix_lines(std::string_view text) {
-  std::string lines;
-  lines.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '\r') {
-      lines += text[i];
-    } else if (i + 1 == text.size() || text[i + 1] != '\n') {
-      lines += '\n';
-    }
-  }
-  ASPEN_ASSERT(lines.size() <= text.size());
-  return lines;
-}
-
-}  // namespace
-
 Result<std::string> decode_written_text(std::string_view bytes) {
-  const Detected found = detect(bytes);
-  if (found.encoding == Encoding::utf32) {
-    return fail(Code::invalid_argument, "the file is encoded as UTF-32: save it as UTF-8");
+  if (bytes.find('\0') != std::string_view::npos) {
+    return fail(Code::invalid_argument, "the file is binary, UTF-16 or UTF-32: save it as UTF-8");
   }
-  bytes.remove_prefix(found.mark_bytes);
-  std::string text(bytes);
-  if (found.encoding != Encoding::bytes) {
-    auto decoded = decode_utf16(bytes, found.encoding);
-    if (!decoded) {
-      return fail(Code::invalid_argument, "invalid or truncated UTF-16: save the file as UTF-8");
-    }
-    text = std::move(*decoded);
+  for (std::size_t i = 1; i < bytes.size(); ++i) {
+    if (bytes[i - 1] != '\r' || bytes[i] == '\n') continue;
+    return fail(Code::invalid_argument, "a line ends in CR alone: save the file with LF or CRLF");
   }
-  // The end of a file, as DOS marked it.
-  if (text.ends_with('\x1a')) text.pop_back();
-  if (text.find('\0') != std::string::npos) {
-    return fail(Code::invalid_argument,
-                "the file is binary or has an unsupported encoding: save it as UTF-8");
-  }
-  return with_unix_lines(text);
+  std::string text(bytes.substr(bytes.starts_with("\xef\xbb\xbf") ? 3 : 0));
+  std::erase(text, '\r');
+  return text;
 }
 
 std::size_t utf8_bytes(std::string_view text) noexcept {

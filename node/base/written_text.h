@@ -1,6 +1,5 @@
-// Text as people's editors save it: UTF-8 or UTF-16, with or without a byte order mark, and lines
-// that end as on Unix, Windows or old Macs. Everything that users write by hand is decoded here,
-// so that one file means the same wherever it was saved. Pure.
+// Text as editors save it: UTF-8, with or without a byte order mark, and with LF or CRLF.
+// Everything that users write by hand is decoded here. Pure.
 #pragma once
 
 #include <cstddef>
@@ -11,9 +10,9 @@
 
 namespace aspen {
 
-// Without the mark, in UTF-8 if it was UTF-16, lines ending in \n. Bytes that are no UTF-8 stay as
-// they are: a comment in an old code page does no harm, and who reads values has to check them.
-// Possible errors: invalid_argument (zero bytes, UTF-32, UTF-16 that is cut off or malformed).
+// Without the mark, lines ending in \n. Bytes that are no UTF-8 stay as they are: a comment in an
+// old code page does no harm, and the reader of a value checks it.
+// Possible errors: invalid_argument (zero bytes, as UTF-16 has them, or other line ends).
 [[nodiscard]] Result<std::string> decode_written_text(std::string_view bytes);
 
 // Size of the character of UTF-8 that begins there, 0 if none does: no overlong forms, surrogates

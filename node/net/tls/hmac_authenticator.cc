@@ -17,11 +17,24 @@ namespace aspen::net::tls {
 
 namespace {
 
-// What people see when they open the file, so that one secret is the same however it was saved.
-// Random bytes are taken as they are, but for line ends behind them.
-std::string secret_of(const std::string& bytes) {
+// Whether an editor could show these bytes as text in an encoding that is not read. Taken as random
+// bytes, they would silently be another secret than the same text in UTF-8.
+bool is_foreign_text(std::string bytes) {
+  const auto zero = [&bytes](std::size_t i) { return i < bytes.size() && bytes[i] == '\0'; };
+  const bool marked = bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff");
+  if (marked || (zero(0) == zero(2) && zero(1) == zero(3) && zero(0) != zero(1))) return true;
+  std::erase_if(bytes, [](char c) { return c == '\r' || c == '\x1a'; });
+  return is_readable(bytes);
+}
+
+// Text counts without trailing blanks, and random bytes without line ends behind them.
+Result<std::string> secret_of(const std::string& bytes) {
   const Result<std::string> text = decode_written_text(bytes);
   if (text && is_readable(*text)) return std::string(without_trailing_blanks(*text));
+  if (is_foreign_text(bytes)) {
+    return fail(Code::invalid_argument,
+                "the secret is UTF-16 or has other line ends than LF or CRLF: save it as UTF-8");
+  }
   return bytes.substr(0, bytes.find_last_not_of("\r\n") + 1);
 }
 
@@ -56,11 +69,12 @@ HmacAuthenticator::~HmacAuthenticator() {
 }
 
 Result<HmacAuthenticator::Loaded> HmacAuthenticator::load(const std::string& path) {
-  // UTF-16 takes twice as much.
   Result<std::string> bytes = platform::posix::read_written_bytes(path, 2 * secret_bytes_max + 16);
   if (!bytes) return tl::unexpected(bytes.error());
-  std::string secret = secret_of(*bytes);
+  Result<std::string> read = secret_of(*bytes);
   OPENSSL_cleanse(bytes->data(), bytes->size());
+  if (!read) return tl::unexpected(read.error());
+  std::string& secret = *read;
   if (secret.size() < secret_bytes_min) {
     return fail(Code::invalid_argument, "the secret must be at least 16 bytes long", secret.size());
   }

@@ -1,6 +1,4 @@
-// Certificates and private keys out of files as people and programs write them: PEM with text
-// around it, blocks without a line end between them, indented or on one line, the old labels and
-// those of openssl, several things in one file, DER; in any encoding of base/written_text.
+// Certificates, private keys and revocation lists out of PEM or DER files, as OpenSSL reads them.
 //
 // Any thread; nothing blocks.
 #pragma once

@@ -47,16 +47,27 @@ TEST(HmacAuthenticator, OtherSecretGivesAnotherDigest) {
 
 TEST(HmacAuthenticator, ASecretIsTheSameHoweverItsFileWasSaved) {
   const std::string secret = "0123456789abcdef";
-  std::string utf16("\xff\xfe");
-  for (const char c : secret + "\r\n") utf16.append({c, '\0'});
-  const std::string saved[] = {secret,           secret + "\n", secret + "\r\n",
-                               secret + " \n\n", utf16,         "\xef\xbb\xbf" + secret};
+  const std::string saved[] = {secret,        secret + "\n",    secret + "\r\n",
+                               secret + "\r", secret + " \n\n", "\xef\xbb\xbf" + secret};
   for (const std::string& bytes : saved) {
     const auto loaded = HmacAuthenticator::load(file_with(bytes, 0600));
     ASSERT_TRUE(loaded) << loaded.error().what;
     EXPECT_EQ(loaded->authenticator->mac("m"), HmacAuthenticator(secret).mac("m"))
         << testing::PrintToString(bytes);
     EXPECT_TRUE(loaded->warnings.empty());
+  }
+}
+
+TEST(HmacAuthenticator, TextInAnotherEncodingIsRefusedAndNeverAnotherSecret) {
+  const std::string secret = "0123456789abcdef";
+  std::string little;
+  for (const char c : secret) little.append({c, '\0'});
+  const std::string big = '\0' + little.substr(0, little.size() - 1);
+  for (const std::string& bytes : {little, big, "\xff\xfe" + little, "\xfe\xff" + big,
+                                   "\xff\xfe" + secret, secret + "\x1a", secret + "\rmore"}) {
+    const auto loaded = HmacAuthenticator::load(file_with(bytes, 0600));
+    ASSERT_FALSE(loaded) << testing::PrintToString(bytes);
+    EXPECT_TRUE(std::string(loaded.error().what).ends_with("save it as UTF-8"));
   }
 }
 
