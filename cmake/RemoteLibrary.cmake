@@ -24,7 +24,7 @@ foreach(module crypto actors/links actors/remote net/tcp actors/tcp_node)
   endif()
 endforeach()
 foreach(file actors/sim/sim_transport actors/wire/cluster_codec actors/wire/frame
-             platform/posix/entropy platform/posix/written_file base/base64
+             platform/posix/entropy platform/posix/written_file
              base/bytes base/ids base/membership base/written_text)
   list(APPEND sources ${PROJECT_SOURCE_DIR}/node/${file}.cc)
   list(APPEND together ${PROJECT_SOURCE_DIR}/node/${file}.cc)

@@ -1,1 +1,1 @@
-aspen_module(base SYSTEM_DEPS PkgConfig::XXHASH)
+aspen_module(base SYSTEM_DEPS PkgConfig::XXHASH absl::strings absl::time)

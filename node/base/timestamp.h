@@ -13,7 +13,7 @@ using UnixSeconds = std::int64_t;
 
 // Accepts every form of RFC 3339: T, t or a space between date and time, a fraction of any length,
 // and Z, z or an offset. Also accepts ISO 8601's basic format (20310401T123000Z), offsets such as
-// +02 and +0200, a time without seconds, and fields without their leading zero.
+// +02 and +0200, and a time without seconds. A leap second counts as the next one.
 // Drops the fraction. Returns nothing for a time without a zone, for a date that does not exist,
 // and outside the years 0000 to 9999 in UTC.
 [[nodiscard]] std::optional<UnixSeconds> parse_time(std::string_view text);

@@ -47,25 +47,13 @@ TEST(Base64, RefusesTextThatNoEncoderGives) {
   EXPECT_EQ(decode_base64("Zm9="), std::nullopt);
 }
 
-TEST(Base64, AppendsBehindWhatIsThere) {
-  std::string text = "\"";
-  append_base64("fo", text);
-  EXPECT_EQ(text, "\"Zm8=");
-}
-
-TEST(Base64, WrappedSkipsWhitespaceButNeedsPadding) {
-  EXPECT_EQ(decode_base64(" Zm9v\r\n\tY g=\n=\n", Base64Syntax::wrapped), "foob");
-  EXPECT_EQ(decode_base64("Zh==", Base64Syntax::wrapped), "f");
-  for (const char* text : {"Zg", "Zg=", "Zm9v=", "Zm9-", "Zm9_", "Z===", "Zg==Zg==", "Zm9\xff"}) {
-    EXPECT_EQ(decode_base64(text, Base64Syntax::wrapped), std::nullopt) << text;
-  }
-}
-
-TEST(Base64, LenientTakesBothAlphabetsAndOptionalPadding) {
-  for (const char* text : {"+/8=", "-_8=", "-/8", "+_\r\n8\n=\n", "+/9", "+/8=="}) {
+TEST(Base64, LenientTakesBothAlphabetsWhiteSpaceAndOptionalPadding) {
+  using namespace std::string_view_literals;
+  for (const char* text : {"+/8=", "-_8=", "-_8", " +/\r\n8\n=\n", "+/9"}) {
     EXPECT_EQ(decode_base64(text, Base64Syntax::lenient), "\xfb\xff") << text;
   }
-  for (const char* text : {"Z", "Zm9vY", "Zg===", "Zm 9v", "Zm9v\t", "Zg==Zg==", "Zm9*"}) {
+  for (const std::string_view text : {"Z"sv, "Zm9vY"sv, "Zg==="sv, "Zg==Zg=="sv, "Zm9*"sv,
+                                      "Zm9v\0Zg"sv, "Zg==\0Zg"sv, "Zm9\xff"sv}) {
     EXPECT_EQ(decode_base64(text, Base64Syntax::lenient), std::nullopt) << text;
   }
 }

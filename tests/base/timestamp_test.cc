@@ -20,16 +20,15 @@ TEST(Timestamp, AcceptsEveryFormOfRfc3339) {
 TEST(Timestamp, AcceptsTheExamplesOfTheRfc) {
   EXPECT_EQ(parse_time("1985-04-12T23:20:50.52Z"), 482'196'050);
   EXPECT_EQ(parse_time("1996-12-19T16:39:57-08:00"), 851'042'397);
-  EXPECT_EQ(parse_time("1990-12-31T23:59:60Z"), 662'687'999);
-  EXPECT_EQ(parse_time("1990-12-31T15:59:60-08:00"), 662'687'999);
+  EXPECT_EQ(parse_time("1990-12-31T23:59:60Z"), 662'688'000);
+  EXPECT_EQ(parse_time("1990-12-31T15:59:60-08:00"), 662'688'000);
   EXPECT_EQ(parse_time("1937-01-01T12:00:27.87+00:20"), -1'041'337'173);
 }
 
-TEST(Timestamp, AcceptsTheSpellingsOfStrptimeAndIso8601) {
+TEST(Timestamp, AcceptsTheSpellingsOfIso8601) {
   for (const char* text :
        {"2031-04-01T12:30Z", "20310401T123000Z", "20310401T1430+02", "2031-04-01T14:30:00+0200",
-        "2031-04-01T14:30:00 +02", "2031-4-1T9:30:0-03", " 2031-04- 1T12:30:00Z",
-        "2031-04-01T12:29:60Z", "2031-04-01T12:30:00,5+00:00"}) {
+        "2031-04-01 12:30Z", "2031-04-01T12:29:60Z"}) {
     EXPECT_EQ(parse_time(text), half_past_twelve) << text;
   }
 }
@@ -37,6 +36,7 @@ TEST(Timestamp, AcceptsTheSpellingsOfStrptimeAndIso8601) {
 TEST(Timestamp, RefusesAmbiguousAndImpossibleTimes) {
   for (const char* text : {"",
                            "tomorrow",
+                           "infinite-future",
                            "12:30",
                            "2031-04-01",
                            "2031-04-01T12:30:00",

@@ -126,10 +126,7 @@ void check_base64(std::string_view text) {
   ASPEN_ASSERT(decode_base64(encode_base64(text)) == text);
   const auto canonical = decode_base64(text);
   ASPEN_ASSERT(!canonical || encode_base64(*canonical) == text);
-  for (const Base64Syntax syntax : {Base64Syntax::wrapped, Base64Syntax::lenient}) {
-    const auto bytes = decode_base64(text, syntax);
-    ASPEN_ASSERT(!canonical || bytes == canonical);
-  }
+  ASPEN_ASSERT(!canonical || decode_base64(text, Base64Syntax::lenient) == canonical);
 }
 
 constexpr std::array<void (*)(std::string_view), 10> checks{

@@ -67,7 +67,7 @@ bool JsonWriter::write(std::string& output, std::size_t bytes_max) {
 void JsonWriter::write_bytes(std::string& output, std::size_t bytes_max) {
   // Base64 pads no multiple of three.
   const std::string_view step = bytes_.substr(0, (bytes_max / 4 + 1) * 3);
-  append_base64(step, output);
+  output += encode_base64(step);
   bytes_.remove_prefix(step.size());
   if (bytes_.empty()) output.push_back('"');
 }

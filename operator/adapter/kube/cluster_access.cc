@@ -52,7 +52,7 @@ std::string read_material(const YAML::Node& map, const std::string& name, const 
                           Material& out) {
   const std::string encoded = text_of(map, (name + "-data").c_str());
   if (!encoded.empty()) {
-    auto text = decode_base64(encoded, Base64Syntax::wrapped);
+    auto text = decode_base64(encoded, Base64Syntax::lenient);
     if (!text || text->empty()) return name + "-data is not base64";
     out.text = std::move(*text);
     return {};
