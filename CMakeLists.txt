@@ -53,7 +53,7 @@ foreach(folder
 endforeach()
 if(ASPEN_OPERATOR)
   foreach(folder
-      operator/api operator/plan operator/port operator/control operator/adapter/kube
+      operator/api operator/plan operator/port operator/kube operator/control operator/adapter/kube
       operator/adapter/x509 operator/adapter/nodes operator/adapter/zoneinfo operator)
     add_subdirectory(${folder})
   endforeach()

@@ -7,7 +7,6 @@
 
 #include "node/base/checksum.h"
 #include "node/base/limits.h"
-#include "operator/control/fields.h"
 #include "operator/control/job_words.h"
 #include "operator/control/observe.h"
 #include "operator/plan/backup_job.h"

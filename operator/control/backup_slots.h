@@ -9,7 +9,7 @@
 #include <set>
 #include <vector>
 
-#include "operator/control/names.h"
+#include "operator/control/kube.h"
 
 namespace aspen::control {
 

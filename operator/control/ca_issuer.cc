@@ -7,7 +7,6 @@
 #include "node/base/base64.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/ownership.h"
 

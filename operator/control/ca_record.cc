@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/credentials.h"

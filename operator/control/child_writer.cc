@@ -4,7 +4,6 @@
 
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/children.h"

@@ -7,7 +7,6 @@
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
 #include "operator/api/quantity.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/children.h"
 #include "operator/plan/compaction.h"

@@ -8,7 +8,6 @@
 
 #include "node/base/assert.h"
 #include "operator/control/cluster_api.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/revocation.h"
 #include "operator/control/secrets.h"

@@ -17,7 +17,7 @@
 
 #include "operator/control/access_writer.h"
 #include "operator/control/index_writer.h"
-#include "operator/control/own_writes.h"
+#include "operator/control/kube.h"
 #include "operator/control/reconciler.h"
 
 namespace aspen::control {

@@ -11,9 +11,7 @@
 #include <vector>
 
 #include "node/port/clock.h"
-#include "operator/control/caches.h"
-#include "operator/control/kube_api.h"
-#include "operator/control/own_writes.h"
+#include "operator/control/kube.h"
 
 namespace aspen::control {
 

@@ -5,7 +5,6 @@
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
 #include "operator/control/data_keeper.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/revocation.h"
 #include "operator/plan/ownership.h"

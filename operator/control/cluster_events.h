@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "operator/control/event_recorder.h"
+#include "operator/control/kube.h"
 
 namespace aspen::control {
 

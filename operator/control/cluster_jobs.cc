@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "operator/control/fields.h"
 #include "operator/control/job_words.h"
 #include "operator/control/observe.h"
 

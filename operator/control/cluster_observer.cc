@@ -6,7 +6,6 @@
 
 #include "node/base/start_failure.h"
 #include "operator/control/claims.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/volume_change.h"
 

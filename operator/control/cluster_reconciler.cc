@@ -4,7 +4,6 @@
 
 #include "node/base/assert.h"
 #include "operator/control/data_keeper.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/pass.h"
 

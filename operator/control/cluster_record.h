@@ -10,7 +10,7 @@
 #include "operator/control/ca_issuer.h"
 #include "operator/control/child_writer.h"
 #include "operator/control/expansion.h"
-#include "operator/control/own_writes.h"
+#include "operator/control/kube.h"
 #include "operator/control/report_round.h"
 #include "operator/control/step_failure.h"
 #include "operator/control/workload_writer.h"

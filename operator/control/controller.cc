@@ -62,7 +62,7 @@ Controller::Controller(const Ports& ports, Options options)
       migrations_(reconciler_ports_, options_.defaults),
       volume_jobs_(reconciler_ports_, options_.defaults),
       standbys_(reconciler_ports_, options_.defaults) {
-  caches_.add_all();
+  add_caches(caches_);
 }
 
 Controller::~Controller() {

@@ -5,7 +5,6 @@
 #include "node/base/assert.h"
 #include "operator/control/ca_issuer.h"
 #include "operator/control/child_writer.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/ownership.h"

@@ -8,7 +8,6 @@
 
 #include "node/base/assert.h"
 #include "operator/control/claims.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/children.h"
 #include "operator/plan/plan.h"

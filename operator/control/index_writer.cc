@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "node/base/base64.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 
 namespace aspen::control {

@@ -81,8 +81,7 @@ JobMessage newest_message(const std::vector<Json>& pods) {
   while (newest.message.ends_with('\n')) newest.message.pop_back();
   const std::size_t last_line = newest.message.rfind('\n') + 1;
   const Json line = parse_json(newest.message.substr(last_line)).value_or(Json());
-  if (last_line == 0 || !line.contains("reason"))
-    return {newest.message, legacy_reason(newest.message)};
+  if (last_line == 0 || !line.contains("reason")) return {newest.message, Reason::none};
   return {newest.message.substr(0, last_line - 1), parse_reason(text_field(line, {"reason"}))};
 }
 

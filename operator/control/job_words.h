@@ -6,8 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "operator/control/api_error.h"
-#include "operator/control/fields.h"
+#include "operator/control/kube.h"
 #include "operator/plan/backups.h"
 
 namespace aspen::control {

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "operator/api/aspen_cluster.h"
-#include "operator/control/caches.h"
+#include "operator/control/kube.h"
 #include "operator/port/node_control.h"
 
 namespace aspen::control {

@@ -6,7 +6,6 @@
 #include "node/base/assert.h"
 #include "operator/control/cluster_api.h"
 #include "operator/control/cluster_jobs.h"
-#include "operator/control/fields.h"
 #include "operator/control/job_words.h"
 #include "operator/control/member_targets.h"
 #include "operator/control/observe.h"

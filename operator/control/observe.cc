@@ -7,7 +7,6 @@
 
 #include "node/base/assert.h"
 #include "operator/api/quantity.h"
-#include "operator/control/fields.h"
 #include "operator/plan/backup_job.h"
 #include "operator/plan/children.h"
 #include "operator/plan/compaction.h"

@@ -1,15 +1,13 @@
 // Objects as the API server gives them, to the facts that the planner knows.
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
+#include "operator/control/kube.h"
 #include "operator/plan/facts.h"
 
 namespace aspen::control {
-
-using Json = nlohmann::json;
 
 [[nodiscard]] plan::Workload observe_workload(const Json& stateful_set);
 [[nodiscard]] plan::Pod observe_pod(const Json& pod);

@@ -13,7 +13,7 @@
 #include "node/base/time.h"
 #include "node/port/telemetry.h"
 #include "operator/api/aspen_cluster.h"
-#include "operator/control/names.h"
+#include "operator/control/kube.h"
 #include "operator/plan/facts.h"
 
 namespace aspen::control {

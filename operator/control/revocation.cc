@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "operator/control/fields.h"
 #include "operator/plan/pods.h"
 #include "operator/plan/release.h"
 

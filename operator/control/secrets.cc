@@ -7,7 +7,7 @@
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
 #include "node/base/written_text.h"
-#include "operator/control/fields.h"
+#include "operator/control/kube.h"
 #include "operator/plan/access.h"
 #include "operator/plan/children.h"
 #include "operator/plan/ownership.h"

@@ -6,8 +6,7 @@
 #include <string>
 #include <tl/expected.hpp>
 
-#include "operator/control/api_error.h"
-#include "operator/control/names.h"
+#include "operator/control/kube.h"
 
 namespace aspen::control {
 

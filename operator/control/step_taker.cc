@@ -9,7 +9,6 @@
 #include "node/base/ids.h"
 #include "operator/control/claims.h"
 #include "operator/control/cluster_jobs.h"
-#include "operator/control/fields.h"
 #include "operator/plan/standby.h"
 #include "operator/plan/takeover.h"
 

@@ -1,7 +1,7 @@
 #include "operator/control/wakeups.h"
 
-#include "operator/control/fields.h"
 #include "operator/control/job_words.h"
+#include "operator/control/secrets.h"
 #include "operator/plan/enforcement.h"
 
 namespace aspen::control {
@@ -77,6 +77,25 @@ std::vector<WorkKind> readers_of(const ApiResource& resource) {
 }
 
 }  // namespace
+
+void add_caches(Caches& caches) {
+  caches.add(resources::aspen_clusters, {});
+  const Selection members{{}, cluster_label, {}};
+  for (const ApiResource* resource :
+       {&resources::stateful_sets, &resources::pods, &resources::claims, &resources::services,
+        &resources::config_maps, &resources::secrets, &resources::disruption_budgets}) {
+    caches.add(*resource, members);
+  }
+  caches.add(resources::network_policies, members, Need::optional);
+  caches.add(resources::aspen_backups, {}, Need::optional);
+  caches.add(resources::aspen_clients, {}, Need::optional);
+  caches.add(resources::client_secrets, {{}, client_selector, {}}, Need::optional);
+  for (const ApiResource* resource :
+       {&resources::jobs, &resources::job_pods, &resources::deployments}) {
+    caches.add(*resource, {{}, "app.kubernetes.io/managed-by=aspen-operator,!aspen.io/cluster", {}},
+               Need::optional);
+  }
+}
 
 Wakeups keys_to_wake(const Change& change, const Caches& caches) {
   const ApiResource& resource = *change.resource;

@@ -5,12 +5,14 @@
 #include <utility>
 #include <vector>
 
-#include "operator/control/caches.h"
-#include "operator/control/work_queue.h"
+#include "operator/control/kube.h"
 
 namespace aspen::control {
 
 using Wakeups = std::vector<std::pair<WorkKey, Priority>>;
+
+// Adds a cache for each kind that the reconcilers read.
+void add_caches(Caches& caches);
 
 [[nodiscard]] Wakeups keys_to_wake(const Change& change, const Caches& caches);
 

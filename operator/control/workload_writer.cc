@@ -6,7 +6,6 @@
 
 #include "node/base/assert.h"
 #include "operator/control/claims.h"
-#include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/network_policy.h"

@@ -12,12 +12,12 @@ JobMessage message_of_pod(const char* text) {
   return newest_message(std::vector<Json>(1, pod));
 }
 
-TEST(JobMessages, TheReasonDecidesAndTheTextOnlyWithoutOne) {
+TEST(JobMessages, TheReasonDecidesAndNotTheText) {
   const JobMessage typed =
       message_of_pod("aspenctl: reworded\n{\"reason\":\"foreign_location\"}\n");
   EXPECT_EQ(typed.text, "aspenctl: reworded");
   EXPECT_EQ(typed.reason, Reason::foreign_location);
-  EXPECT_EQ(message_of_pod("it belongs to another cluster\n").reason, Reason::foreign_location);
+  EXPECT_EQ(message_of_pod("it belongs to another cluster\n").reason, Reason::none);
 }
 
 TEST(JobMessages, ARetryOfContinuousBackupIsReportedWhileItIsRecent) {

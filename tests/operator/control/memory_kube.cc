@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "operator/control/fields.h"
-#include "tests/operator/control/fakes.h"
+#include "tests/operator/kube_client/fakes.h"
 
 namespace aspen::control {
 

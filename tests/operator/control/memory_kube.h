@@ -13,8 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "operator/control/names.h"
-#include "operator/control/store.h"
+#include "operator/control/kube.h"
 #include "operator/port/kube_transport.h"
 
 namespace aspen::control {

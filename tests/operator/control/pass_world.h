@@ -15,11 +15,12 @@
 #include "node/auth/policy.h"
 #include "node/base/checksum.h"
 #include "operator/control/cluster_reconciler.h"
-#include "operator/control/fields.h"
+#include "operator/control/kube.h"
 #include "operator/control/secrets.h"
+#include "operator/control/wakeups.h"
 #include "operator/plan/facts.h"
-#include "tests/operator/control/fakes.h"
 #include "tests/operator/control/memory_kube.h"
+#include "tests/operator/kube_client/fakes.h"
 
 namespace aspen::control {
 
@@ -249,7 +250,7 @@ class PassWorld {
   explicit PassWorld(std::string lease = {}) : defaults{"aspen/node", "0.5.0"} {
     defaults.lease = std::move(lease);
     begin_anew();
-    caches.add_all();
+    add_caches(caches);
   }
 
   ManualClock clock;

@@ -47,7 +47,7 @@ std::set<std::string> names(const api::Cluster& cluster) {
   return found;
 }
 
-TEST(Children, HaveTheNamesThatOthersRelyOn) {
+TEST(ChildObjects, HaveTheNamesThatOthersRelyOn) {
   const std::set<std::string> always{"configmaps/c-config", "services/c-peer", "services/c-client"};
   EXPECT_EQ(names(cluster_of(1)), always);
   EXPECT_EQ(names(cluster_of(2)), always);
@@ -61,7 +61,7 @@ TEST(Children, HaveTheNamesThatOthersRelyOn) {
   EXPECT_EQ(object["spec"]["volumeClaimTemplates"][0]["metadata"]["name"], "data");
 }
 
-TEST(Children, AreOwnedByTheClusterAndSelectItsPods) {
+TEST(ChildObjects, AreOwnedByTheClusterAndSelectItsPods) {
   std::vector<Child> all = children(cluster_of(3));
   all.push_back({"statefulsets", workload(cluster_of(3))});
   const Json labels = workload(cluster_of(3))["spec"]["template"]["metadata"]["labels"];
@@ -324,7 +324,7 @@ TEST(Certificate, HasTheDomainAndTheNamesThatAreAskedFor) {
             (std::vector<std::string>{"127.0.0.1", "192.0.2.1", "2001:db8::1", "::1"}));
 }
 
-TEST(Children, PullTheirImageWithTheSecretsOfTheOperator) {
+TEST(ChildObjects, PullTheirImageWithTheSecretsOfTheOperator) {
   EXPECT_FALSE(pod_spec(cluster_of(3)).contains("imagePullSecrets"));
   Defaults with = defaults;
   with.pull_secrets = {"registry"};
@@ -538,7 +538,7 @@ TEST(Workload, OfAnotherWishIsAnotherObject) {
 
 // Goal: the log's volume is mounted where the node has its log, and the data's is as it always was
 // unless there is one.
-TEST(Children, ALogMayHaveAVolumeOfItsOwn) {
+TEST(ChildObjects, ALogMayHaveAVolumeOfItsOwn) {
   api::Cluster cluster;
   cluster.name = "c";
   cluster.space = "blue";

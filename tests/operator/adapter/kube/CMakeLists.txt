@@ -8,6 +8,6 @@ aspen_test(operator_kube_test LABEL contract
            DEPS aspen_operator_kube aspen_loopback_server aspen_test_certificates)
 
 aspen_program(real_api_server_test SOURCES real_api_server_test.cc
-              DEPS aspen_operator_kube aspen_operator_control aspen_posix aspen_test_main)
+              DEPS aspen_operator_kube aspen_kube_client aspen_posix aspen_test_main)
 aspen_python_test(operator_api_server_test LABEL kube TIMEOUT 400 NEEDS real_api_server_test
   SCRIPT real_api_server_test.py $<TARGET_FILE:real_api_server_test>)

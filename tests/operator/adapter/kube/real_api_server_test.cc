@@ -13,18 +13,18 @@
 #include "operator/adapter/kube/condition_sleeper.h"
 #include "operator/adapter/kube/cpprest_transport.h"
 #include "operator/api/aspen_cluster.h"
-#include "operator/control/caches.h"
-#include "operator/control/event_recorder.h"
-#include "operator/control/fields.h"
-#include "operator/control/kube_api.h"
-#include "operator/control/leader_elector.h"
-#include "operator/control/own_writes.h"
+#include "operator/kube/caches.h"
+#include "operator/kube/event_recorder.h"
+#include "operator/kube/fields.h"
+#include "operator/kube/kube_api.h"
+#include "operator/kube/leader_elector.h"
+#include "operator/kube/own_writes.h"
 #include "tests/support/eventually.h"
 
 namespace aspen::adapter::kube {
 namespace {
 
-using namespace control;  // NOLINT: all of it is under test
+using namespace aspen::kube;  // NOLINT: all of it is under test
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 

@@ -1,0 +1,45 @@
+#include "operator/kube/fields.h"
+
+namespace aspen::kube {
+
+const Json* field(const Json& object, Path path) {
+  const Json* at = &object;
+  for (const std::string_view name : path) {
+    if (!at->is_object()) return nullptr;
+    const auto found = at->find(name);
+    if (found == at->end()) return nullptr;
+    at = &*found;
+  }
+  return at;
+}
+
+std::string text_field(const Json& object, Path path) {
+  const Json* found = field(object, path);
+  if (found == nullptr || !found->is_string()) return {};
+  return found->get_ref<const std::string&>();
+}
+
+NamespacedName namespaced_name(const Json& object) {
+  return {text_field(object, {"metadata", "namespace"}), text_field(object, {"metadata", "name"})};
+}
+
+std::string version_of(const Json& object) {
+  return text_field(object, {"metadata", "resourceVersion"});
+}
+
+std::optional<std::int64_t> number_field(const Json& object, Path path) {
+  const Json* found = field(object, path);
+  if (found == nullptr || !found->is_number_integer()) return std::nullopt;
+  return found->get<std::int64_t>();
+}
+
+bool is_true(const Json& object, Path path) {
+  const Json* found = field(object, path);
+  return found != nullptr && found->is_boolean() && found->get<bool>();
+}
+
+std::string to_text(const Json& value) {
+  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+}  // namespace aspen::kube

@@ -1,0 +1,32 @@
+// Fields of JSON that others wrote: absent and of another type is the same, and nothing throws.
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "operator/api/json_text.h"
+#include "operator/kube/names.h"
+
+namespace aspen::kube {
+
+using api::parse_json;
+using Json = nlohmann::json;
+using Path = std::initializer_list<std::string_view>;
+
+// Null if there is no such field.
+[[nodiscard]] const Json* field(const Json& object, Path path);
+// Empty if it is no text.
+[[nodiscard]] std::string text_field(const Json& object, Path path);
+// That of an object of Kubernetes; empty if it has none.
+[[nodiscard]] std::string version_of(const Json& object);
+[[nodiscard]] NamespacedName namespaced_name(const Json& object);
+[[nodiscard]] std::optional<std::int64_t> number_field(const Json& object, Path path);
+[[nodiscard]] bool is_true(const Json& object, Path path);
+// Never fails: what is no UTF-8 is replaced.
+[[nodiscard]] std::string to_text(const Json& value);
+
+}  // namespace aspen::kube
