@@ -16,10 +16,10 @@ target_compile_options(aspen_sim_command_line PRIVATE ${ASPEN_WARNINGS})
 
 # The world knows the core by its header alone: a program links either the core as it is or the one
 # with mistakes, so the codec is compiled in here, since aspen_wire would bring the first along.
-add_library(aspen_sim STATIC faults.cc holders.cc model_disk.cc model_leases.cc model_state.cc
-            network.cc operator.cc oracle.cc plan.cc promises.cc replica.cc replica_checks.cc
-            replica_clients.cc replica_state.cc revisions.cc runner.cc trace.cc watchers.cc
-            workload.cc world.cc world_recovery.cc ${CMAKE_SOURCE_DIR}/node/wire/raft_codec.cc)
+add_library(aspen_sim STATIC core/faults.cc core/holders.cc core/model_disk.cc core/model_leases.cc core/model_state.cc
+            core/network.cc core/operator.cc core/oracle.cc core/plan.cc promises.cc core/replica.cc core/replica_checks.cc
+            core/replica_clients.cc core/replica_state.cc core/revisions.cc core/runner.cc core/trace.cc core/watchers.cc
+            core/workload.cc core/world.cc core/world_recovery.cc ${CMAKE_SOURCE_DIR}/node/wire/raft_codec.cc)
 target_include_directories(aspen_sim PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(aspen_sim PUBLIC aspen_wgl aspen_batch aspen_kv aspen_base fmt::fmt)
 target_compile_options(aspen_sim PRIVATE ${ASPEN_WARNINGS})
@@ -47,9 +47,9 @@ aspen_program(aspen-sim-mutants SOURCES main.cc
 
 aspen_test(wgl_test LABEL unit SOURCES wgl_test.cc DEPS aspen_wgl)
 aspen_test(batch_test LABEL unit SOURCES batch_test.cc DEPS aspen_batch)
-aspen_test(sim_test LABEL sim TIMEOUT 900 SOURCES share_test.cc failover_test.cc
+aspen_test(sim_test LABEL sim TIMEOUT 900 SOURCES core/share_test.cc core/failover_test.cc
            DEPS aspen_sim aspen_raft_and_clients)
-aspen_test(sim_mutants_test LABEL mutations EXTENDED SOURCES mutants_test.cc
+aspen_test(sim_mutants_test LABEL mutations EXTENDED SOURCES core/mutants_test.cc
            DEPS aspen_sim aspen_raft_mutants_and_clients)
 
 add_subdirectory(node)

@@ -6,8 +6,8 @@
 #include "node/platform/posix/standard_streams.h"
 #include "node/version.h"
 #include "tests/sim/command_line.h"
-#include "tests/sim/mutants.h"
-#include "tests/sim/runner.h"
+#include "tests/sim/core/mutants.h"
+#include "tests/sim/core/runner.h"
 
 namespace {
 
