@@ -69,7 +69,7 @@ void ClusterObserver::observe_claims(const Json& resource) {
   for (const Object& object : api_.all_seen(resources::claims)) {
     plan::Claim claim = observe_claim(*object);
     claim.of_former = is_owned_by_another(*object, facts_.cluster.uid);
-    claim.left_over = is_blank_claim(*object) && is_older(*object, resource);
+    claim.left_over = claim.blank && claim.created && claim.created < created_at(resource);
     if (is_lone_log(claim)) facts_.lone_logs.push_back(claim.name);
     if (!claim.name.starts_with(front)) continue;
     const auto ordinal = plan::ordinal_of(facts_.cluster, claim.name.substr(front.size()));
@@ -159,21 +159,16 @@ void ClusterObserver::observe_refusals() {
     missing = missing || pod == facts_.pods.end();
     if (pod == facts_.pods.end() || claim == facts_.claims.end()) continue;
     const bool waits = !claim->second.bound && pod->second.waiting == "Unschedulable";
-    if (waits) claim->second.refused = refusal_of(claim->second.uid);
+    if (waits)
+      claim->second.refused = newest_refusal(events_about(api_, claim->second.uid), facts_.now);
   }
   if (!missing) return;
-  const std::string why = refusal_of(facts_.workload->uid);
+  const std::string why = newest_refusal(events_about(api_, facts_.workload->uid), facts_.now);
   // Any replacement of a volume can cause this Event, and the Event outlives its cause.
   const bool stuck =
       !facts_.cluster.status.is(plan::replacing_condition) &&
       std::ranges::any_of(facts_.claims, [](const auto& each) { return each.second.terminating; });
   if (stuck || !why.ends_with(" is being deleted")) facts_.workload->refused = why;
-}
-
-std::string ClusterObserver::refusal_of(const std::string& uid) {
-  const ApiResult<ObjectList> events =
-      api_.list(resources::events, {{}, {}, "regarding.uid=" + uid});
-  return events ? newest_refusal(events->items, facts_.now) : std::string();
 }
 
 bool ClusterObserver::ask_nodes(ReportRound& round, const ReportRound::Ports& ports,

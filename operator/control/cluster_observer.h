@@ -34,7 +34,6 @@ class ClusterObserver {
   [[nodiscard]] bool replaces_silent() const;
   void observe_all_hosts();
   void observe_volume_of(plan::Claim& claim);
-  [[nodiscard]] std::string refusal_of(const std::string& uid);
 
   ClusterApi& api_;
   plan::Facts& facts_;

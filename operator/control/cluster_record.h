@@ -9,11 +9,11 @@
 
 #include "operator/control/ca_issuer.h"
 #include "operator/control/child_writer.h"
-#include "operator/control/expansion.h"
 #include "operator/control/kube.h"
 #include "operator/control/report_round.h"
 #include "operator/control/step_failure.h"
 #include "operator/control/workload_writer.h"
+#include "operator/plan/expansion.h"
 
 namespace aspen::control {
 
@@ -25,7 +25,7 @@ struct ClusterRecord {
   StepFailure issuer;    // the CA that cert-manager is asked for
   IssuanceRecord issuance;
   DesignRecord pods;
-  ProbeRecord probe;
+  plan::ProbeRecord probe;
   ReportRound reports;
   std::map<int, std::string> capacities;  // of the data volumes, by ordinal
   bool at_rest =

@@ -67,7 +67,7 @@ plan::ChangeLog ContinuousBackup::reconcile(ClusterJobs& jobs, const api::Cluste
     log_ = observe_follower(jobs, cluster, *present);
   }
   plan::ChangeLog log = log_;
-  const Json* const available = condition_in(*present, "Available");
+  const Json* const available = condition_of(*present, "Available");
   if (available == nullptr || text_field(*available, {"status"}) == "True") return log;
   constexpr std::int64_t restart_seconds = 120;
   const std::int64_t since =

@@ -20,20 +20,6 @@ ApiResult<void> gone(const ApiResult<void>& removed) {
   return done ? ApiResult<void>() : removed;
 }
 
-const Json* condition_in(const Json& object, const char* type) {
-  const Json* const conditions = field(object, {"status", "conditions"});
-  if (conditions == nullptr || !conditions->is_array()) return nullptr;
-  for (const Json& each : *conditions) {
-    if (text_field(each, {"type"}) == type) return &each;
-  }
-  return nullptr;
-}
-
-const Json* condition_that_holds(const Json& job, const char* type) {
-  const Json* const condition = condition_in(job, type);
-  return condition != nullptr && text_field(*condition, {"status"}) == "True" ? condition : nullptr;
-}
-
 namespace {
 
 struct LastWords {

@@ -11,10 +11,6 @@
 
 namespace aspen::control {
 
-// Null if there is none of the type.
-[[nodiscard]] const Json* condition_in(const Json& object, const char* type);
-// Null if there is none, or it is not True.
-[[nodiscard]] const Json* condition_that_holds(const Json& object, const char* type);
 struct JobMessage {
   std::string text;  // without the line that names the reason, and without its last newline
   Reason reason = Reason::none;

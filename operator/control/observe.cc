@@ -10,6 +10,7 @@
 #include "operator/plan/backup_job.h"
 #include "operator/plan/children.h"
 #include "operator/plan/compaction.h"
+#include "operator/plan/expansion.h"
 #include "operator/plan/ownership.h"
 
 namespace aspen::control {
@@ -17,8 +18,6 @@ namespace aspen::control {
 namespace {
 
 constexpr const char* out_of_service_taint = "node.kubernetes.io/out-of-service";
-// By the scheduler, on claims whose volume is made for a Node.
-constexpr const char* selected_node = "volume.kubernetes.io/selected-node";
 
 // The items of a list, or none.
 const Json& list_of(const Json& object, Path path) {
@@ -100,6 +99,18 @@ std::int64_t time_of_event(const Json& event) {
   return newest;
 }
 
+bool is_blank_claim(const Json& claim) {
+  for (const char* const source : {"dataSource", "dataSourceRef", "selector"}) {
+    const Json* const named = field(claim, {"spec", source});
+    if (named != nullptr && !named->is_null()) return false;
+  }
+  return text_field(claim, {"spec", "volumeName"}).empty();
+}
+
+std::string request_of(const Json& claim) {
+  return text_field(claim, {"spec", "resources", "requests", "storage"});
+}
+
 const Json* controller_reference(const Json& object) {
   for (const Json& owner : list_of(object, {"metadata", "ownerReferences"})) {
     if (is_true(owner, {"controller"})) return &owner;
@@ -116,6 +127,11 @@ const Json* condition_of(const Json& object, const std::string& type) {
   return nullptr;
 }
 
+const Json* condition_that_holds(const Json& object, const char* type) {
+  const Json* const found = condition_of(object, type);
+  return found != nullptr && text_field(*found, {"status"}) == "True" ? found : nullptr;
+}
+
 plan::Workload observe_workload(const Json& stateful_set) {
   plan::Workload out;
   out.uid = text_field(stateful_set, {"metadata", "uid"});
@@ -127,7 +143,12 @@ plan::Workload observe_workload(const Json& stateful_set) {
   const auto seen = number_field(stateful_set, {"status", "observedGeneration"});
   out.observed = generation && seen && *seen >= *generation;
   const Json& claims = list_of(stateful_set, {"spec", "volumeClaimTemplates"});
-  if (!claims.empty()) out.storage_class = text_field(claims.front(), {"spec", "storageClassName"});
+  if (!claims.empty()) {
+    out.storage_class = text_field(claims.front(), {"spec", "storageClassName"});
+    out.volume_size = request_of(claims.front());
+  }
+  out.asked_size = text_field(stateful_set, {"metadata", "annotations", plan::size_annotation});
+  out.created = created_at(stateful_set);
   out.written_by = text_field(stateful_set, {"metadata", "annotations", plan::operator_annotation});
   return out;
 }
@@ -140,30 +161,14 @@ plan::Pod observe_pod(const Json& pod) {
   out.terminating = !text_field(pod, {"metadata", "deletionTimestamp"}).empty();
   out.revision = text_field(pod, {"metadata", "labels", "controller-revision-hash"});
   out.host = text_field(pod, {"spec", "nodeName"});
-  const Json* const ready = condition_of(pod, "Ready");
-  if (ready != nullptr && text_field(*ready, {"status"}) == "True") {
+  out.created = created_at(pod).value_or(0);
+  if (const Json* const ready = condition_that_holds(pod, "Ready")) {
     out.ready = true;
     out.ready_since = api::from_timestamp(text_field(*ready, {"lastTransitionTime"})).value_or(0);
   } else {
     observe_waiting(pod, out);
   }
   return out;
-}
-
-// Kubernetes fills the status a moment after it binds a claim to a volume of the requested size.
-std::string capacity_of_claim(const Json& claim) {
-  if (text_field(claim, {"spec", "volumeName"}).empty()) return {};
-  std::string capacity = text_field(claim, {"status", "capacity", "storage"});
-  if (!capacity.empty()) return capacity;
-  return text_field(claim, {"spec", "resources", "requests", "storage"});
-}
-
-bool is_blank_claim(const Json& claim) {
-  for (const char* const source : {"dataSource", "dataSourceRef", "selector"}) {
-    const Json* const named = field(claim, {"spec", source});
-    if (named != nullptr && !named->is_null()) return false;
-  }
-  return text_field(claim, {"spec", "volumeName"}).empty();
 }
 
 plan::Claim observe_claim(const Json& claim) {
@@ -173,7 +178,16 @@ plan::Claim observe_claim(const Json& claim) {
   out.version = text_field(claim, {"metadata", "resourceVersion"});
   out.terminating = !text_field(claim, {"metadata", "deletionTimestamp"}).empty();
   out.bound = !text_field(claim, {"spec", "volumeName"}).empty();
-  out.capacity = api::parse_quantity(capacity_of_claim(claim)).value_or(0);
+  out.blank = is_blank_claim(claim);
+  out.created = created_at(claim);
+  out.request = request_of(claim);
+  const auto asked =
+      api::parse_quantity(text_field(claim, {"metadata", "annotations", plan::size_annotation}));
+  out.own_request = asked && asked == api::parse_quantity(out.request);
+  // Kubernetes fills the status a moment after it binds a claim to a volume of the requested size.
+  const std::string measured = text_field(claim, {"status", "capacity", "storage"});
+  out.measured = !measured.empty();
+  if (out.bound) out.capacity = out.measured ? measured : out.request;
   out.storage_class = text_field(claim, {"spec", "storageClassName"});
   out.restore = text_field(claim, {"metadata", "annotations", plan::restore_annotation});
   out.origin = text_field(claim, {"metadata", "annotations", plan::origin_annotation});
@@ -181,7 +195,7 @@ plan::Claim observe_claim(const Json& claim) {
   out.recovery = text_field(claim, {"metadata", "annotations", plan::recovery_annotation});
   out.default_compaction =
       text_field(claim, {"metadata", "annotations", plan::compaction_annotation});
-  for (const char* const annotation : {plan::host_annotation, selected_node}) {
+  for (const char* const annotation : {plan::host_annotation, plan::selected_node_annotation}) {
     if (out.host.empty()) out.host = text_field(claim, {"metadata", "annotations", annotation});
   }
   return out;
@@ -234,10 +248,8 @@ std::string newest_refusal(const std::vector<Json>& events, std::int64_t now) {
   return words;
 }
 
-bool is_older(const Json& object, const Json& than) {
-  const auto first = api::from_timestamp(text_field(object, {"metadata", "creationTimestamp"}));
-  const auto second = api::from_timestamp(text_field(than, {"metadata", "creationTimestamp"}));
-  return first && second && *first < *second;
+std::optional<std::int64_t> created_at(const Json& object) {
+  return api::from_timestamp(text_field(object, {"metadata", "creationTimestamp"}));
 }
 
 bool is_controlled_by(const Json& object, const std::string& uid) {

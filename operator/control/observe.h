@@ -1,6 +1,8 @@
 // Objects as the API server gives them, to the facts that the planner knows.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,20 +16,18 @@ namespace aspen::control {
 // Without what its volume knows.
 [[nodiscard]] plan::Claim observe_claim(const Json& claim);
 [[nodiscard]] plan::Host observe_host(const Json& node);
-// The size of a claim's volume; empty without a volume.
-[[nodiscard]] std::string capacity_of_claim(const Json& claim);
-// The claim has no volume, and names no snapshot or volume that would bring data.
-[[nodiscard]] bool is_blank_claim(const Json& claim);
 // Where a claim's volume is. What cannot be read is not taken for local.
 void observe_volume(const Json& volume, plan::Claim& claim);
 
 // What the newest of an object's events says of a refusal; empty: none does, or it was long ago.
 [[nodiscard]] std::string newest_refusal(const std::vector<Json>& events, std::int64_t now);
-// It was made at least a second before.
-[[nodiscard]] bool is_older(const Json& object, const Json& than);
+// Unix seconds.
+[[nodiscard]] std::optional<std::int64_t> created_at(const Json& object);
 
 // Of its status; null if there is none of this type.
 [[nodiscard]] const Json* condition_of(const Json& object, const std::string& type);
+// Null if there is none, or it is not True.
+[[nodiscard]] const Json* condition_that_holds(const Json& object, const char* type);
 
 // Its controlling owner has this uid.
 [[nodiscard]] bool is_controlled_by(const Json& object, const std::string& uid);

@@ -8,14 +8,9 @@
 #include "operator/control/claims.h"
 #include "operator/control/cluster_observer.h"
 #include "operator/control/data_keeper.h"
-#include "operator/control/expansion.h"
 #include "operator/control/status_writer.h"
 #include "operator/control/step_taker.h"
-#include "operator/plan/address_ranges.h"
-#include "operator/plan/compaction.h"
-#include "operator/plan/ownership.h"
-#include "operator/plan/release.h"
-#include "operator/plan/volume_change.h"
+#include "operator/plan/workload.h"
 
 namespace aspen::control {
 
@@ -71,8 +66,7 @@ ReconcileResult Pass::run() {
   context_.record.at_rest = false;
   ClusterObserver observer(api_, facts_);
   observer.observe_objects(*resource_);
-  facts_.cluster.default_compaction = plan::default_compaction(facts_);
-  facts_.refused = plan::invalid_ranges_message(facts_.cluster.spec);
+  plan::prepare_cluster(facts_);
   if (facts_.refused.empty()) facts_.refused = certificates_.revocation_trouble();
   if (!ports_.leads()) return {true, {}};
   if (displaced()) return {false, look_at_the_other};
@@ -85,8 +79,7 @@ ReconcileResult Pass::run() {
     return ReconcileResult::suspend();
   follow_auth_version();
   observer.observe_refusals();
-  const bool needs_report = !facts_.cluster.spec.paused &&
-                            grow_full_volumes(api_, events_, facts_, context_.record.capacities);
+  const bool needs_report = grow_full_volumes(api_, events_, facts_, context_.record.capacities);
   facts_.failing = context_.record.step.lasting(facts_.now);
   plan::Plan plan = plan::plan(facts_);
   if (needs_report) plan.again_seconds = 1;
@@ -116,26 +109,17 @@ bool Pass::displaced() {
 // to go or stay as its owner wished last.
 StepResult<> Pass::write_objects() {
   StepResult<> end;
-  const bool misfit = !plan::layout_conflict(facts_).empty();
-  // Safety: deleting a resource that never started on inherited data must not delete that data.
-  const bool inherits = misfit || !plan::used_claims(facts_).empty();
-  if (inherits && !facts_.cluster.status.is("Initialized"))
-    facts_.cluster.spec.storage.when_deleted = api::Retention::retain;
   bool done = settle(keep_data(api_, facts_.cluster), end);
   done = settle(mark_claims(api_, facts_), end) && done;
   if (!facts_.cluster.spec.paused) {
     done = settle(certificates_.issue(), end) && done;
     done = settle(record_limited_certificates(api_, facts_), end) && done;
-    if (!misfit && settle(grow_claims(api_, events_, facts_), end)) {
-      follow_expansions(api_, facts_);
-      probe_replacement(api_, facts_, context_.record.probe);
-    }
   }
+  if (plan::writes_volumes(facts_) && settle(grow_claims(api_, events_, facts_), end))
+    follow_volumes(api_, facts_, context_.record.probe);
   done = settle(certificates_.write_crl(), end) && done;  // a paused cluster withdraws access, too
-  facts_.cluster.spec.replicas = plan::replicas_needed(facts_);
-  const bool held = facts_.cluster.spec.paused || misfit || !facts_.foreign.empty() ||
-                    !plan::ca_conflict(facts_).empty() ||
-                    !plan::unsupported_version(facts_.cluster.spec).empty();
+  plan::prepare_replicas(facts_);
+  const bool held = !plan::writes_workload(facts_);
   done = settle(held ? workload_.reset_eviction_policy() : workload_.write(), end) && done;
   if (done) context_.record.children.forget();
   return end;

@@ -1,6 +1,6 @@
 #include "operator/control/wakeups.h"
 
-#include "operator/control/job_words.h"
+#include "operator/control/observe.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/enforcement.h"
 
@@ -13,7 +13,7 @@ std::optional<std::int64_t> generation_of(const Json& object) {
 
 // What the ClientReconciler depends on. It calls the members, so it skips the rest of the status.
 Json client_inputs(const Json& cluster) {
-  const Json* const enforced = condition_in(cluster, plan::auth_condition);
+  const Json* const enforced = condition_of(cluster, plan::auth_condition);
   return {text_field(cluster, {"metadata", "uid"}),
           generation_of(cluster).value_or(0),
           text_field(cluster, {"metadata", "annotations", api::paused_annotation}),

@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "node/base/assert.h"
-#include "operator/control/claims.h"
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/network_policy.h"
 #include "operator/plan/pod_design.h"
 #include "operator/plan/volume_change.h"
+#include "operator/plan/workload.h"
 
 namespace aspen::control {
 
@@ -66,24 +66,6 @@ Selection selection_of_pods(const api::Cluster& cluster) {
   return selection;
 }
 
-// A pod that is missing may be one of an older template that the cache does not show yet.
-bool has_rolled(const plan::Facts& facts) {
-  if (!facts.workload || !facts.workload->observed) return false;
-  return std::cmp_equal(facts.pods.size(), facts.workload->replicas) &&
-         std::ranges::all_of(facts.pods, [&facts](const auto& each) {
-           return each.first < facts.workload->replicas &&
-                  each.second.revision == facts.workload->update_revision;
-         });
-}
-
-std::string asked_size_of(const Json& stateful_set) {
-  return text_field(stateful_set, {"metadata", "annotations", plan::size_annotation});
-}
-
-bool size_was_lowered(const Json& stateful_set, const api::Cluster& cluster) {
-  return is_larger(asked_size_of(stateful_set), cluster.spec.storage.size);
-}
-
 // Claim templates are immutable, and a restore may have mapped their storage class to another one.
 void keep_storage_classes(const Json& live, Json& intent) {
   const Json* const present = field(live, {"spec", "volumeClaimTemplates"});
@@ -114,9 +96,7 @@ StepResult<> WorkloadWriter::write() {
   if (StepResult<> found = find_released_pods(); !found) return found;
   const api::Cluster& cluster = facts_.cluster;
   // A budget stays until the pods are gone whose votes it protects.
-  // Somebody may have asked for any number of them by hand.
-  const int replicas = facts_.workload ? std::clamp(facts_.workload->replicas, 0, api::replicas_max)
-                                       : replicas_of_pods();
+  const int replicas = plan::present_replicas(facts_);
   const int pods = std::max(cluster.spec.replicas, replicas);
   design_pods();
   StepResult<> all = check_design(replicas);
@@ -151,12 +131,7 @@ StepResult<> WorkloadWriter::write_budget(Json budget) {
     budget["spec"]["unhealthyPodEvictionPolicy"] = "AlwaysAllow";
   }
   StepResult<> written = ports_.children.apply(resources::disruption_budgets, budget);
-  // Safety: without the budget, a drain may evict a second member while one is rebuilt.
-  for (auto& [ordinal, claim] : facts_.claims) {
-    if (written || !claim.outgrown) continue;
-    claim.unproven = true;
-    facts_.resizing = "The volume replacement waits for the PodDisruptionBudget to be accepted";
-  }
+  if (!written) plan::await_budget(facts_);
   return written;
 }
 
@@ -215,38 +190,26 @@ StepResult<> WorkloadWriter::find_released_pods() {
   return {};
 }
 
-int WorkloadWriter::replicas_of_pods() const {
-  return facts_.pods.empty() ? 0 : facts_.pods.rbegin()->first + 1;
-}
-
 void WorkloadWriter::design_pods() {
   const api::Cluster& cluster = facts_.cluster;
   const Object live = ports_.api.seen(resources::stateful_sets, cluster.name);
   plan::Present present;
-  present.rolled = has_rolled(facts_);
+  present.rolled = plan::has_rolled(facts_);
   if (live != nullptr && is_controlled_by(*live, cluster.uid)) present.stateful_set = live.get();
   std::optional<plan::PodDesign> remembered;
   if (present.stateful_set == nullptr && ports_.record.cluster_uid == cluster.uid)
     remembered = plan::parse_design(ports_.record.design);
   if (remembered) present.remembered = &*remembered;
-  // The log files were sized for volumes that the cluster never got.
-  const bool unformed = !cluster.status.is("Initialized");
-  if (unformed && live != nullptr && size_was_lowered(*live, cluster)) present = {};
+  if (plan::drops_design(facts_)) present = {};
   const Object crl = ports_.api.seen(resources::secrets, plan::crl_secret_name(cluster.name));
   present.has_revocations = !read_index({}, crl.get()).revoked().empty();
   design_ = plan::design_pods(cluster, ports_.defaults, present);
   ports_.record = {cluster.uid, plan::to_text(design_)};
-  if (!unformed) remembered_ = std::move(remembered);
+  if (cluster.status.is("Initialized")) remembered_ = std::move(remembered);
 }
 
-// A StatefulSet keeps the size that it was made with.
 plan::Extent WorkloadWriter::extent(int replicas) const {
-  const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
-  std::string size = live == nullptr ? std::string() : size_of_new_claims(*live);
-  if (size.empty()) size = new_volume_size(ports_.api, facts_);
-  const bool lowered = live != nullptr && size_was_lowered(*live, facts_.cluster);
-  return {replicas, std::move(size), ports_.defaults.lease,
-          lowered ? asked_size_of(*live) : facts_.cluster.spec.storage.size};
+  return plan::extent_of(facts_, ports_.defaults, replicas);
 }
 
 StepResult<> WorkloadWriter::write_stateful_set(int replicas) {
@@ -264,25 +227,23 @@ StepResult<> WorkloadWriter::write_stateful_set(int replicas) {
   StepResult<> done = ports_.children.apply(resources::stateful_sets, workload.object);
   observe_template();
   // Safety: the next StatefulSet gets the template of the spec, so that has to be accepted first.
-  return done && !design_refused_ ? release_pods(*live) : done;
+  return done && !design_refused_ ? release_pods() : done;
 }
 
-// The size and class of new claims cannot be changed: for different ones another StatefulSet takes
-// over the pods of this one, which run on. `outdated`: it goes.
-StepResult<> WorkloadWriter::release_pods(const Json& stateful_set) {
-  const std::string size = size_of_new_claims(stateful_set);
-  const std::string wanted = new_volume_size(ports_.api, facts_);
-  const bool taken_back = is_larger(size, wanted) && size_was_lowered(stateful_set, facts_.cluster);
-  ASPEN_ASSERT(facts_.workload.has_value());
-  const bool moves = makes_old_class(facts_);
-  if (moves && facts_.cluster.status.storage_class != plan::changing_class) return {};
-  if (size.empty() || !(is_larger(wanted, size) || taken_back || moves)) return {};
+// For the next StatefulSet, if one is due. `outdated`: this one goes.
+StepResult<> WorkloadWriter::release_pods() {
+  const std::optional<std::string> next = plan::workload_replacement(facts_);
+  if (!next) return {};
+  const std::string& size = facts_.workload->volume_size;
+  const std::string& wanted = *next;
+  const bool moves = plan::makes_old_class(facts_);
   const std::string& name = facts_.cluster.spec.storage.class_name;
   const std::string of_class =
       name.empty() ? "the default storage class" : "the storage class " + name;
   const RemoveOptions only{facts_.workload->uid, facts_.workload->version, Propagation::orphan};
   StepResult<> removed = check_admission(
-      ports_.api, plan::workload_of(facts_.cluster, design_, {replicas_of_pods(), wanted}).object);
+      ports_.api,
+      plan::workload_of(facts_.cluster, design_, {plan::replicas_of_pods(facts_), wanted}).object);
   if (removed) removed = check_update(ports_.api, facts_.cluster.name);
   if (removed)
     removed =
@@ -319,7 +280,7 @@ StepResult<> WorkloadWriter::scale(const plan::SetReplicas& step) {
   std::string uid = step.uid;
   std::string version = step.version;
   if (uid.empty()) {
-    const int present = replicas_of_pods();
+    const int present = plan::replicas_of_pods(facts_);
     const auto made = ports_.children.create(
         resources::stateful_sets, plan::bare_workload_of(cluster, design_, extent(present)).object);
     if (!made) return tl::unexpected<Obstacle>(made.error());

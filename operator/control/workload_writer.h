@@ -46,8 +46,6 @@ class WorkloadWriter {
   // `outdated` after an adoption: the next pass observes the StatefulSet and its pods.
   [[nodiscard]] StepResult<> adopt_stateful_set();
   [[nodiscard]] StepResult<> find_released_pods();
-  // As many replicas as leave each pod that there is alone.
-  [[nodiscard]] int replicas_of_pods() const;
   void design_pods();
   // Goes back to the design that the StatefulSet has or had. Returns whether that is another one.
   bool keep_design();
@@ -55,7 +53,7 @@ class WorkloadWriter {
   [[nodiscard]] StepResult<> check_design(int replicas);
   [[nodiscard]] StepResult<> write_budget(Json budget);
   [[nodiscard]] StepResult<> write_stateful_set(int replicas);
-  [[nodiscard]] StepResult<> release_pods(const Json& stateful_set);
+  [[nodiscard]] StepResult<> release_pods();
   void observe_template();
   [[nodiscard]] plan::Extent extent(int replicas) const;
 

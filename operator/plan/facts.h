@@ -27,6 +27,9 @@ struct Workload {
   std::string written_by{};     // the lease of the operator that wrote it last
   std::string refused{};        // why a pod or claim of it cannot be made, as Kubernetes says
   std::string storage_class{};  // of new data claims; empty: the default
+  std::string volume_size{};    // of new data claims; empty: it makes none
+  std::string asked_size{};     // its size_annotation
+  std::optional<std::int64_t> created{};  // Unix seconds
 };
 
 struct Pod {
@@ -43,6 +46,7 @@ struct Pod {
   std::string message;
   bool needs_remount = false;  // its file system grows only when a new pod mounts the volume
   bool log_missing = false;    // its node has exited because the member's Raft log is gone
+  std::int64_t created = 0;    // Unix seconds
 };
 
 struct Claim {
@@ -61,9 +65,14 @@ struct Claim {
   std::string recovery{};     // likewise, of making a new cluster of its data
   // Only a new volume can have the size or the storage class that is asked for.
   bool outgrown = false;
-  bool unproven = false;       // outgrown, but no probe has shown that the new volume can be had
-  bool oversized = false;      // it never had a volume, and its size or class was taken back
-  std::uint64_t capacity = 0;  // of its volume in bytes; 0 without one
+  bool unproven = false;     // outgrown, but no probe has shown that the new volume can be had
+  bool oversized = false;    // it never had a volume, and its size or class was taken back
+  std::string request{};     // the size that it asks for
+  bool own_request = false;  // the operator set it from storage.size; no person and no autoGrow did
+  std::string capacity{};    // of its volume; empty without one
+  bool measured = false;     // its status has the capacity; until then that repeats the request
+  bool blank = false;  // it has no volume, and names no snapshot or volume that would bring data
+  std::optional<std::int64_t> created{};  // Unix seconds
   // The data is on a disk of the Nodes that `nodes` selects, and is lost with them. Without it the
   // volume can be used elsewhere, is not bound yet, or is not known: it is not lost.
   bool local = false;

@@ -42,7 +42,7 @@ Ruling clear_remains(const View& view) {
     const bool hopeless = other || !claim.refused.empty();
     if (!(claim.oversized || (claim.left_over && hopeless)) || claim.terminating) continue;
     ASPEN_ASSERT(!claim.bound);
-    ASPEN_ASSERT(claim.capacity == 0);
+    ASPEN_ASSERT(claim.capacity.empty());
     Decision decision;
     decision.operation = view.cluster().status.is("Initialized") ? "Replace" : "Bootstrap";
     decision.stage = "ClearingRemains";

@@ -4,8 +4,8 @@
 
 #include "node/base/assert.h"
 #include "node/base/ids.h"
-#include "operator/api/quantity.h"
 #include "operator/plan/children.h"
+#include "operator/plan/claims.h"
 #include "operator/plan/enforcement.h"
 #include "operator/plan/rules.h"
 #include "operator/plan/stall.h"
@@ -231,7 +231,7 @@ std::string volume_size_reached(const View& view) {
   const std::string& before = view.cluster().status.volume_size;
   for (int ordinal = 0; ordinal < view.spec().replicas; ++ordinal) {
     const Claim* const claim = view.claim(ordinal);
-    if (claim == nullptr || claim->capacity < api::parse_quantity(wanted).value_or(UINT64_MAX)) {
+    if (claim == nullptr || claim->capacity.empty() || is_larger(wanted, claim->capacity)) {
       return before.empty() ? "0" : before;
     }
   }

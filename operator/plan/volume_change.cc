@@ -17,6 +17,11 @@ bool changes_class(const api::Cluster& cluster) {
   return applied && *applied != cluster.spec.storage.class_name;
 }
 
+bool makes_old_class(const Facts& facts) {
+  return changes_class(facts.cluster) && facts.workload &&
+         facts.workload->storage_class != facts.cluster.spec.storage.class_name;
+}
+
 bool has_old_class(const api::Cluster& cluster, const Claim& claim) {
   const std::string& wanted = cluster.spec.storage.class_name;
   return changes_class(cluster) && !wanted.empty() && claim.storage_class != wanted;

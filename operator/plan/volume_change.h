@@ -18,6 +18,8 @@ inline constexpr const char* changing_class = "(changing)";
 // Whether storage.className was changed, and that is not fully applied. A difference between the
 // spec and the volumes alone moves no data: a restore may have mapped their class to another one.
 [[nodiscard]] bool changes_class(const api::Cluster& cluster);
+// Whether the StatefulSet has yet to follow that change.
+[[nodiscard]] bool makes_old_class(const Facts& facts);
 // Whether the claim has to be replaced for that change.
 [[nodiscard]] bool has_old_class(const api::Cluster& cluster, const Claim& claim);
 // For status.appliedStorageClass.
@@ -25,8 +27,7 @@ inline constexpr const char* changing_class = "(changing)";
 // Names a volume that keeps another class than the spec has; empty: there is none.
 [[nodiscard]] std::string kept_class_message(const View& view);
 
-// spec.replicas, or three while the volume of a single voter is replaced. The caller sets
-// spec.replicas to it before it writes the children and plans.
+// spec.replicas, or three while the volume of a single voter is replaced.
 [[nodiscard]] int replicas_needed(const Facts& facts);
 // The member whose planned replacement has begun and not ended.
 [[nodiscard]] std::optional<int> planned_replacement(const View& view);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "operator/control/cluster_observer.h"
+#include "operator/control/observe.h"
 #include "tests/operator/control/pass_pieces.h"
 
 namespace aspen::control {
@@ -23,7 +24,7 @@ class Claims : public testing::Test {
     return {"blue", "data-c-" + std::to_string(ordinal)};
   }
   [[nodiscard]] std::string size_of(int ordinal) const {
-    return size_of_claim(world_.kube.get(resources::claims, name_of(ordinal)));
+    return observe_claim(world_.kube.get(resources::claims, name_of(ordinal))).request;
   }
   StepResult<> grow(PassPieces& pass) {
     ClusterObserver(pass.api, pass.facts)
@@ -51,7 +52,7 @@ TEST_F(Claims, AVolumeThatCannotGrowIsAFactAndNoObstacle) {
   PassPieces pass(world_, record_);
   EXPECT_TRUE(grow(pass));
   EXPECT_TRUE(has(pass.facts.volumes, "PersistentVolumeClaim data-c-1 stays at 10Gi"));
-  EXPECT_EQ(new_volume_size(pass.api, pass.facts), "20Gi");
+  EXPECT_EQ(plan::new_volume_size(pass.facts), "20Gi");
 }
 
 // ---- volumes that grow by themselves
@@ -82,7 +83,7 @@ class FullVolumes : public testing::Test {
   }
   std::string size_after_pass() {
     static_cast<void>(world_.pass());
-    return size_of_claim(world_.kube.get(resources::claims, name_));
+    return observe_claim(world_.kube.get(resources::claims, name_)).request;
   }
 
   PassWorld world_;
@@ -112,7 +113,7 @@ TEST_F(FullVolumes, DoNotGrowAgainOnAReportFromBeforeTheExpansion) {
 TEST_F(FullVolumes, GrowOnAPromptSecondReportAfterAnOperatorRestart) {
   world_.begin_anew();
   EXPECT_EQ(world_.pass().again, std::chrono::seconds(1));
-  EXPECT_EQ(size_of_claim(world_.kube.get(resources::claims, name_)), "1Gi");
+  EXPECT_EQ(observe_claim(world_.kube.get(resources::claims, name_)).request, "1Gi");
   EXPECT_EQ(size_after_pass(), "1536Mi");
 }
 

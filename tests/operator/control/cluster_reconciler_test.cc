@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "operator/control/job_words.h"
+#include "operator/control/observe.h"
 #include "tests/operator/control/pass_world.h"
 
 namespace aspen::control {
@@ -42,8 +42,8 @@ TEST(ClusterReconciler, TellsWhatIsWrongWithAResourceThatItCannotUse) {
             std::string::npos);
   EXPECT_EQ(world.kube.writes().size(), 1U) << "only the status";
   const Json stored = world.kube.get(resources::aspen_clusters, world.key);
-  ASSERT_NE(condition_in(stored, "Degraded"), nullptr);
-  EXPECT_TRUE(has(text_field(*condition_in(stored, "Degraded"), {"message"}), "spec.replicas"));
+  ASSERT_NE(condition_of(stored, "Degraded"), nullptr);
+  EXPECT_TRUE(has(text_field(*condition_of(stored, "Degraded"), {"message"}), "spec.replicas"));
 }
 
 // A cluster of the same name after it begins from nothing: its children are written anew.

@@ -220,11 +220,9 @@ TEST(NewestRefusal, IsTheLastWarningThatIsNotLongAgo) {
   EXPECT_EQ(newest_refusal({fresh}, now), "of a newer writer");
 }
 
-TEST(IsOlder, TakesTheTimesOfCreation) {
-  const auto made = [](const char* at) { return Json{{"metadata", {{"creationTimestamp", at}}}}; };
-  EXPECT_TRUE(is_older(made("2026-12-01T09:59:59Z"), made("2026-12-01T10:00:00Z")));
-  EXPECT_FALSE(is_older(made("2026-12-01T10:00:00Z"), made("2026-12-01T10:00:00Z")));
-  EXPECT_FALSE(is_older(Json::object(), made("2026-12-01T10:00:00Z")));
+TEST(CreatedAt, IsTheTimeOfCreationIfThereIsOne) {
+  EXPECT_EQ(created_at({{"metadata", {{"creationTimestamp", "1970-01-01T00:01:00Z"}}}}), 60);
+  EXPECT_EQ(created_at(Json::object()), std::nullopt);
 }
 
 TEST(Owner, IsTheControllingReferenceAndNoOther) {

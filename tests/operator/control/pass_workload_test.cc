@@ -1,8 +1,8 @@
 // The StatefulSet and the volumes of a cluster: what restarts pods and what does not.
 #include <gtest/gtest.h>
 
-#include "operator/control/expansion.h"
 #include "operator/control/observe.h"
+#include "operator/plan/expansion.h"
 #include "operator/plan/pod_design.h"
 #include "tests/operator/control/pass_world.h"
 
@@ -361,7 +361,7 @@ TEST_F(WorkloadTest, AnExpansionIsFollowedToItsEnd) {
       << degraded();
   edit_claim(1, R"({"status": {"conditions": null}})");
   world_.begin_anew();
-  world_.clock.advance(std::chrono::seconds(expansion_seconds_max));
+  world_.clock.advance(std::chrono::seconds(plan::expansion_seconds_max));
   passes();
   EXPECT_TRUE(has(degraded(), "has not finished")) << degraded();
   for (int i = 0; i < 3; ++i) edit_claim(i, R"({"status": {"capacity": {"storage": "20Gi"}}})");
@@ -382,7 +382,7 @@ TEST_F(WorkloadTest, APodRestartsOnceForAFileSystemThatGrowsOnlyOffline) {
   Json pod = world_.kube.get(resources::pods, name_of("c-2"));
   passes();
   EXPECT_EQ(pods_ended(), 0U) << "the kubelet may do it online";
-  world_.clock.advance(std::chrono::seconds(online_resize_seconds_max));
+  world_.clock.advance(std::chrono::seconds(plan::online_resize_seconds_max));
   for (Json each : world_.kube.all(resources::pods)) {
     each["status"]["conditions"][0]["lastTransitionTime"] = "1970-01-01T00:00:01Z";
     world_.kube.put(resources::pods, each);
@@ -549,7 +549,7 @@ TEST_F(ProbeTest, FollowsItsMemberToAnotherNode) {
 
 TEST_F(ProbeTest, ThatNeverEndsIsReported) {
   edit_probe({{"deletionTimestamp", timestamp()}});
-  EXPECT_FALSE(is_recreated_after(expansion_seconds_max));
+  EXPECT_FALSE(is_recreated_after(plan::expansion_seconds_max));
   EXPECT_TRUE(has(degraded(), "still terminating")) << degraded();
 }
 

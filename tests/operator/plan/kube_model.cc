@@ -8,6 +8,7 @@ namespace aspen::plan::model {
 
 namespace {
 constexpr int evict_after = 60;            // ticks of a silent Node
+constexpr int expand_every = 8;            // ticks
 constexpr std::uint64_t lag_ready = 4000;  // entries: further behind is not ready
 }  // namespace
 
@@ -15,9 +16,8 @@ bool KubeModel::set_replicas(const SetReplicas& step, const std::string& revisio
   if (!workload_) {
     if (!step.uid.empty()) return false;
     workload_ = Workload{"set", {}, step.replicas, revision, false};
-    workload_->storage_class = class_;
     wanted_ = step.replicas;
-    touch_workload();
+    set_new_claims(volume_size_, class_);
     return true;
   }
   if (step.version != workload_->version) return false;
@@ -35,10 +35,12 @@ void KubeModel::set_template(const std::string& revision) {
   touch_workload();
 }
 
-void KubeModel::set_class(const std::string& name) {
-  class_ = name;
-  if (!workload_ || workload_->storage_class == name) return;
-  workload_->storage_class = name;
+void KubeModel::set_new_claims(const std::string& size, const std::string& storage_class) {
+  volume_size_ = size;
+  class_ = storage_class;
+  if (!workload_) return;
+  workload_->volume_size = size;
+  workload_->storage_class = storage_class;
   touch_workload();
 }
 
@@ -123,6 +125,8 @@ void KubeModel::tick(sim::Dice& dice, std::int64_t now) {
     ++pod;
   }
   collect_claims();
+  if (now % expand_every != 0) return;
+  for (auto& [ordinal, claim] : claims_) claim.size = claim.request;
 }
 
 // The StatefulSet's controller, which is late now and then.
@@ -136,8 +140,8 @@ void KubeModel::control(sim::Dice& dice) {
     const auto claim = claims_.find(ordinal);
     if (claim == claims_.end()) {
       claims_[ordinal].uid = fresh();
-      claims_[ordinal].size = volume_size_;
-      claims_[ordinal].storage_class = class_;
+      claims_[ordinal].request = claims_[ordinal].size = volume_size_;
+      claims_[ordinal].storage_class = class_.empty() ? "default" : class_;
     }
     if (claim != claims_.end() && claim->second.terminating) continue;
     if (pod != pods_.end()) continue;

@@ -51,9 +51,11 @@ struct ClaimModel {
   int host = -1;       // of a local volume
   int zone = -1;       // of a zonal one
   int last = -1;       // where its pod ran last
-  int size = 0;        // generations: those of new ones may be larger, and no volume can grow
+  std::string request;
+  std::string size;          // of its volume
+  bool own_request = false;  // the operator set it from storage.size
   std::string storage_class;
-  bool moves = false;  // the operator is to give it another class
+  bool outgrown = false;  // only a new volume can have the size or class that is asked for
   std::optional<Disk> disk;
   std::string recovery;  // what became of making a new cluster of it
 };
@@ -70,9 +72,10 @@ class KubeModel {
   // Over that version alone, if one is given; false: it is another one by now.
   bool set_replicas(const SetReplicas& step, const std::string& revision);
   void set_template(const std::string& revision);
-  void set_class(const std::string& name);
+  // As when the next StatefulSet takes over the pods. The class may be empty, for the default one.
+  void set_new_claims(const std::string& size, const std::string& storage_class);
+  bool expands = false;         // volumes can grow
   bool evicts_unready = false;  // the budget has unhealthyPodEvictionPolicy AlwaysAllow
-  void enlarge_new_volumes() { ++volume_size_; }
   // What the specification asks for stands on the object, so that its version is another one then.
   // False: it is not the one of `version` any more.
   bool want(int replicas, const std::string& version);
@@ -86,10 +89,6 @@ class KubeModel {
 
   // Where its pod is, or its disk while the pod waits for it; null: nowhere.
   [[nodiscard]] const HostModel* host_of(int ordinal) const;
-  [[nodiscard]] bool outgrown(const ClaimModel& claim) const {
-    return too_small(claim) || claim.moves;
-  }
-  [[nodiscard]] bool too_small(const ClaimModel& claim) const { return claim.size < volume_size_; }
   [[nodiscard]] std::deque<HostModel>& hosts() { return hosts_; }
   [[nodiscard]] std::map<int, PodModel>& pods() { return pods_; }
   [[nodiscard]] std::map<int, ClaimModel>& claims() { return claims_; }
@@ -132,8 +131,8 @@ class KubeModel {
   int wanted_ = 0;  // replicas, as the object says
   std::map<int, PodModel> pods_;
   std::map<int, ClaimModel> claims_;
-  int volume_size_ = 0;
-  std::string class_;  // of new claims
+  std::string volume_size_;  // of new claims, as the next
+  std::string class_;
   std::string bad_revision_;
   std::uint64_t next_ = 0;
 };

@@ -28,6 +28,7 @@ World::World(std::uint64_t seed, Verbosity verbosity)
   cluster_.generation = 1;
   cluster_.spec.replicas = static_cast<int>(dice_.percent(60) ? 3 : dice_.between(1, 5));
   cluster_.spec.version = "1";
+  kube_.expands = seed % 4 == 3;
   miss_percent_ = dice_.below(10);
   late_percent_ = dice_.below(60);
   drain_percent_ = dice_.percent(50) ? 0 : dice_.below(50);
@@ -67,18 +68,15 @@ Result World::run() {
 }
 
 void World::arrive() {
-  // Changing it is a write, but no step of a plan. The status follows one pass later.
-  const auto workload_class = [this] {
-    return kube_.workload() ? kube_.workload()->storage_class : std::string();
-  };
   bool done = false;
   const int passes_max = enlarges_ ? exchanges_passes_max : calm_passes_max;
   for (int i = 0; i < passes_max && raft_.violation().empty(); ++i) {
-    const std::string class_before = workload_class();
+    // The status records a change of the class one pass before anything is done for it.
+    const auto class_before = cluster_.status.storage_class;
     pass(Weather::calm);
     heed();
     choose_survivor();
-    done = converged() && !acted_ && workload_class() == class_before;
+    done = converged() && !acted_ && cluster_.status.storage_class == class_before;
     if (done) break;
     tick(acted_ ? 1 : static_cast<std::int64_t>(dice_.between(1, 5)));
   }

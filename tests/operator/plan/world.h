@@ -7,10 +7,13 @@
 
 #include <array>
 #include <deque>
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "operator/plan/expansion.h"
 #include "operator/plan/ownership.h"
 #include "operator/plan/plan.h"
 #include "tests/operator/plan/kube_model.h"
@@ -29,6 +32,8 @@ struct Counts {
   std::uint64_t fences = 0;         // of members on silent Nodes
   std::uint64_t recoveries = 0;     // of clusters that had lost their majority
   std::uint64_t exchanges = 0;      // of volumes, for another size or class
+  std::uint64_t expansions = 0;     // of volumes, for storage.size
+  std::uint64_t auto_growths = 0;   // likewise, for storage.autoGrow
   std::uint64_t class_changes = 0;  // that were completed
   std::uint64_t deletions = 0;      // of the resource, while it had data
   std::set<std::string> fields;     // of the spec, that were drawn
@@ -68,7 +73,7 @@ class World {
   };
 
   // ---- the operator (world_operator.cc)
-  bool write_wish(Workload& seen, int replicas);
+  [[nodiscard]] bool write_workload(Facts& facts);
   void pass(Weather weather);
   [[nodiscard]] Snapshot snapshot() const;
   [[nodiscard]] const Snapshot& cached(Kind kind, Weather weather);
@@ -100,7 +105,6 @@ class World {
   void hurt_host();
   void hurt_pod();
   void hurt_network();
-  void enlarge_volumes();
   void meddle();
   // Of any pod, in the same second as a step of the operator: both ask the budget.
   void drain_one();
@@ -120,10 +124,18 @@ class World {
   void draw_field();
   // False if the spec is invalid.
   bool apply_fields(const api::Json& fields);
-  // What a pass does for storage.className and for drains before it plans.
-  void write_children(Facts& facts);
   void reconcile_role();
   void check_status(const Facts& facts, const api::Status& status);
+
+  // ---- the writes that plan/claims.h and plan/expansion.h ask for (world_volumes.cc)
+  void enlarge_volumes();
+  [[nodiscard]] bool too_small(const ClaimModel& claim) const;
+  // For the oracle: which volumes the operator may replace.
+  void judge_volumes(const Facts& facts);
+  void write_volumes(Facts& facts, Weather weather);
+  void grow_full_volumes(Facts& facts, Weather weather);
+  // Of the claim as it was seen.
+  void resize(const Facts& facts, int ordinal, const std::string& size);
 
   // ---- deleting the resource and applying it again (world_deletion.cc)
   // What a pass does for the claims that it sees and for the CA.
@@ -168,6 +180,9 @@ class World {
   api::Json former_fields_ = api::Json::object();
   std::string rendered_;  // a checksum of the pods that they give
   bool child_refused_ = false;
+  std::optional<Probe> probe_;
+  ProbeRecord probes_;
+  std::map<int, std::string> capacities_;
   bool ca_owned_ = false;      // by the resource
   bool saw_deletion_ = false;  // the last pass saw storage.whenDeleted: Delete
   ClusterRole role_ = ClusterRole::primary;

@@ -200,7 +200,7 @@ void World::check_claim(const DeleteClaim& step) {
   if (!raft_.formed()) raft_.violated("a claim is deleted whose disk is there");
   const Member* const member = raft_.config().bound_to(claim->second.disk->incarnation);
   if (member == nullptr) return;
-  if (kube_.outgrown(claim->second)) {
+  if (claim->second.outgrown) {
     check_outgrown(*member);
   } else {
     raft_.violated("a claim is deleted whose member is in the configuration");
@@ -257,7 +257,8 @@ bool World::converged() const {
     if (pod.revision != revision() || !pod.ready || pod.terminating) return false;
   }
   for (const auto& [ordinal, claim] : kube_.claims()) {
-    if (ordinal < replicas && (claim.terminating || kube_.outgrown(claim))) return false;
+    if (ordinal < replicas && (claim.terminating || claim.outgrown || too_small(claim)))
+      return false;
   }
   const bool keeps = cluster_.spec.storage.retention == api::Retention::retain;
   return keeps || static_cast<int>(kube_.claims().size()) == replicas;
@@ -288,7 +289,7 @@ std::string World::describe() const {
   }
   for (const auto& [ordinal, claim] : kube_.claims()) {
     out += "\n  claim " + std::to_string(ordinal) + " host " + std::to_string(claim.host) +
-           (claim.terminating ? " terminating" : "") + (kube_.outgrown(claim) ? " too small" : "");
+           (claim.terminating ? " terminating" : "") + (claim.outgrown ? " too small" : "");
   }
   return out;
 }

@@ -113,7 +113,7 @@ bool World::all_intact(const std::vector<int>& lost) const {
   };
   if (!holds(lost)) return false;
   return std::ranges::all_of(kube_.claims(), [&](const auto& each) {
-    if (!kube_.outgrown(each.second)) return true;
+    if (!each.second.outgrown) return true;
     std::vector<int> both = lost;
     both.push_back(each.first);
     return holds(both);
@@ -285,11 +285,6 @@ void World::hurt_network() {
     if (node.side >= 1000) continue;
     node.side = partitioned_ && dice_.percent(35) ? 1 : 0;
   }
-}
-
-void World::enlarge_volumes() {
-  trace("larger volumes are asked for, and none can grow");
-  kube_.enlarge_new_volumes();
 }
 
 void World::fault() {

@@ -2,7 +2,7 @@
 
 #include "node/base/ids.h"
 #include "operator/plan/standby.h"
-#include "operator/plan/volume_change.h"
+#include "operator/plan/workload.h"
 #include "tests/operator/plan/world.h"
 
 namespace aspen::plan::model {
@@ -74,7 +74,10 @@ World::Snapshot World::snapshot() const {
     claim.terminating = model.terminating;
     claim.host = host_name(model.last);
     claim.recovery = model.recovery;
-    claim.outgrown = kube_.too_small(model);
+    claim.request = model.request;
+    claim.own_request = model.own_request;
+    claim.capacity = model.size;
+    claim.measured = true;
     claim.storage_class = model.storage_class;
     claim.nodes = selector_of(model);
     claim.local = names_nodes(claim.nodes);
@@ -198,14 +201,25 @@ void World::wrote(Kind kind) {
   if (!unaware_) required_[kind] = newest_ + 1;
 }
 
-// False: it changed since it was seen, and the pass ends.
-bool World::write_wish(Workload& seen, int replicas) {
+// False: it changed since it was seen, or is replaced, and the pass ends.
+bool World::write_workload(Facts& facts) {
+  const api::Spec& spec = facts.cluster.spec;
+  if (child_refused_) facts.refused = "Service c-client: forbidden";
+  kube_.evicts_unready = may_evict_unready(facts);
+  kube_.set_template(revision());
+  if (!kube_.workload())
+    kube_.set_new_claims(extent_of(facts, {}, 0).volume_size, spec.storage.class_name);
+  if (!facts.workload) return true;
+  Workload& seen = *facts.workload;
   const bool current = kube_.workload() && seen.version == kube_.workload()->version;
-  if (!kube_.want(replicas, seen.version)) return false;
-  if (!current || seen.version == kube_.workload()->version) return true;
-  seen.version = kube_.workload()->version;
-  wrote(workload);
-  return true;
+  if (!kube_.want(spec.hibernated ? 0 : spec.replicas, seen.version)) return false;
+  const std::optional<std::string> next = workload_replacement(facts);
+  if (current && next) kube_.set_new_claims(*next, spec.storage.class_name);
+  if (current && seen.version != kube_.workload()->version) {
+    seen.version = kube_.workload()->version;
+    wrote(workload);
+  }
+  return !next;
 }
 
 void World::trace_plan(const Plan& plan) const {
@@ -223,16 +237,15 @@ void World::pass(Weather weather) {
   const bool rough = weather == Weather::rough;
   acted_ = true;  // unless it comes to a plan that has nothing to do
   reconcile_role();
+  prepare_cluster(facts);
   write_owners(facts);
-  if (!facts.cluster.spec.paused) write_children(facts);
-  facts.cluster.spec.replicas = replicas_needed(facts);
-  if (!facts.cluster.spec.paused) {
-    if (!trust_.issue(now_)) facts.authority = trust_.authority();
-    if (facts.authority) facts.authority->newer = facts.authority->granted != cluster_.renew_ca;
-    kube_.set_template(revision());
-    const int wanted = facts.cluster.spec.hibernated ? 0 : facts.cluster.spec.replicas;
-    if (facts.workload && !write_wish(*facts.workload, wanted)) return;
-  }
+  judge_volumes(facts);
+  if (writes_volumes(facts)) write_volumes(facts, weather);
+  prepare_replicas(facts);
+  if (!facts.cluster.spec.paused && !trust_.issue(now_)) facts.authority = trust_.authority();
+  if (facts.authority) facts.authority->newer = facts.authority->granted != cluster_.renew_ca;
+  if (writes_workload(facts) && !write_workload(facts)) return;
+  grow_full_volumes(facts, weather);
   if (facts.cluster.spec.hibernated) last_sleep_ = now_;
   const Plan plan = plan::plan(facts);
   if (verbosity_ == Verbosity::trace) trace_plan(plan);

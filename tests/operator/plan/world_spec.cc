@@ -4,7 +4,7 @@
 
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
-#include "operator/plan/children.h"
+#include "operator/plan/pods.h"
 #include "operator/plan/standby.h"
 #include "operator/plan/volume_change.h"
 #include "tests/operator/crd/spec_samples.h"
@@ -19,7 +19,7 @@ bool World::apply_fields(const api::Json& fields) {
   rendering.spec = *spec;
   rendering.spec.storage = {};
   rendered_ = to_hex(checksum64(render_pods(rendering, {"node", "1"}).pod.dump()));
-  // change_specification() and lose_majority() draw these, with values that fit the world.
+  // Other parts of the world draw these, with values that fit it.
   const api::Spec& old = cluster_.spec;
   spec->replicas = old.replicas;
   spec->version = old.version;
@@ -27,6 +27,8 @@ bool World::apply_fields(const api::Json& fields) {
   spec->hibernated = old.hibernated;
   spec->paused = old.paused;
   spec->recovery = old.recovery;
+  spec->storage.size = old.storage.size;
+  if (!spec->storage.grow_limit.empty()) spec->storage.grow_limit = "30Gi";
   spec->storage.retention = old.storage.retention;
   cluster_.spec = *std::move(spec);
   former_fields_ = std::exchange(fields_, fields);
@@ -52,21 +54,6 @@ void World::draw_field() {
   }
   trace("spec: draw " + std::to_string(kind) + " " + sample.path);
   if (apply_fields(fields) && kind > 3) counts_.fields.insert(sample.path);
-}
-
-void World::write_children(Facts& facts) {
-  const std::string& wanted = facts.cluster.spec.storage.class_name;
-  if (child_refused_) facts.refused = "Service c-client: forbidden";
-  if (!kube_.workload() || facts.cluster.status.storage_class == changing_class)
-    kube_.set_class(wanted);
-  kube_.evicts_unready = may_evict_unready(facts);
-  for (auto& [ordinal, claim] : facts.claims) {
-    const bool moves = facts.workload && facts.workload->storage_class == wanted &&
-                       has_old_class(facts.cluster, claim);
-    claim.outgrown = claim.outgrown || moves;
-    const auto model = kube_.claims().find(ordinal);
-    if (model != kube_.claims().end()) model->second.moves = moves;
-  }
 }
 
 // No drawn value names the cluster's timeline, so nothing may change its role.

@@ -37,6 +37,8 @@ TEST(Worlds, TakeEveryKindOfStepAndDrawEveryField) {
     sum.recoveries += result.counts.recoveries;
     sum.fields.insert(result.counts.fields.begin(), result.counts.fields.end());
     sum.class_changes += result.counts.class_changes;
+    sum.expansions += result.counts.expansions;
+    sum.auto_growths += result.counts.auto_growths;
     sum.deletions += result.counts.deletions;
     sum.exchanges += result.counts.exchanges;
     for (std::size_t k = 0; k < sum.steps.size(); ++k) sum.steps[k] += result.counts.steps[k];
@@ -44,6 +46,8 @@ TEST(Worlds, TakeEveryKindOfStepAndDrawEveryField) {
   for (std::size_t k = 1; k < sum.steps.size(); ++k) EXPECT_GT(sum.steps[k], 0U) << "step " << k;
   EXPECT_GT(sum.recoveries, 10U);
   EXPECT_GT(sum.exchanges, 10U);
+  EXPECT_GT(sum.expansions, 10U);
+  EXPECT_GT(sum.auto_growths, 0U);
   EXPECT_GT(sum.deletions, 100U);
   EXPECT_GT(sum.class_changes, 10U);
   for (const api::FieldSample& each : api::field_samples())
