@@ -1,16 +1,19 @@
 # The functions that declare tests.
-#   aspen_test(NAME LABEL label [EXTENDED] [TIMEOUT seconds] [SOURCES file...] [DEPS target...]
-#              [PARTS test=suites...] [COMPUTES])
-#       a GoogleTest program from the *_test.cc files of the current folder (or SOURCES), as one
-#       ctest; it exits 77 (skipped) when every test that ran was skipped. PARTS: suites that are
-#       a ctest of their own, as in tls_test=Tls*:Certificates*. COMPUTES: it is worth optimising
-#   aspen_script_test(NAME LABEL label [EXTENDED] [TIMEOUT seconds] [NEEDS target...] COMMAND ...)
+#   aspen_test(NAME LABEL label [SHORT | EXTENDED] [TIMEOUT seconds] [SOURCES file...]
+#              [DEPS target...] [DEFINITIONS definition...] [PARTS test=suites...] [COMPUTES] [ALONE])
+#       the GoogleTest cases in the *_test.cc files of the current folder (or SOURCES), as one ctest;
+#       it exits 77 (skipped) when every test that ran was skipped. PARTS: suites that are a ctest of
+#       their own, as in tls_test=Tls*:Certificates*. COMPUTES: it is worth optimising.
+#       The unit tests of a layer share the program LAYER_tests, and its contract tests the program
+#       contract_tests, so that their headers are parsed once. ALONE, or another label: the program NAME
+#   aspen_script_test(NAME LABEL label [SHORT | EXTENDED] [TIMEOUT s] [NEEDS target...] COMMAND ...)
 #       any other program as a ctest; exit status 77 means skipped. Its environment has ASPEN_BIN,
 #       the folder of the built programs, and ASPEN_SOURCE, the checkout
 #   aspen_python_test(NAME [SCRIPT file argument...] ...)
 #       the same for a Python script of the current folder, by default NAME.py
-#   EXTENDED: `tests/run --all` runs the test and plain `tests/run` does not, because it is slow or
-#       needs a tool of docker/packages-test-all.txt
+#   The tiers: plain `tests/run` runs the unit and tidy tests and those marked SHORT. --quick adds the
+#       other unmarked ones. --all adds those marked EXTENDED, which are slow or need a tool of
+#       docker/packages-test-all.txt
 #   aspen_tests_give_way(TEST...)
 #       these compute under `nice`, and no clock decides whether they pass. They run beside the
 #       others, on what those leave of the processors. All of label sim do
@@ -48,8 +51,9 @@ endif()
 
 file(WRITE ${CMAKE_BINARY_DIR}/tests.txt "")
 
-# A line of tests.txt: name, label, tier, folder, and the targets that the test needs (ARGN).
-function(aspen_register_test name label extended timeout)
+# A line of tests.txt: name, label, tier, folder, and the targets that the test needs (ARGN). It
+# reads ARG_SHORT and ARG_EXTENDED of its caller.
+function(aspen_register_test name label timeout)
   if(NOT label MATCHES
      "^(unit|contract|sim|interop|tidy|clients|images|mutations|kube|kube-long|bench)$")
     message(FATAL_ERROR "Test ${name}: tests/run knows no label '${label}'")
@@ -57,8 +61,10 @@ function(aspen_register_test name label extended timeout)
   set(tier quick)
   if(label MATCHES "^(kube|kube-long|bench)$")
     set(tier special)
-  elseif(extended)
+  elseif(ARG_EXTENDED)
     set(tier extended)
+  elseif(ARG_SHORT OR (label MATCHES "^(unit|tidy)$" AND NOT ARG_CI))
+    set(tier short)
   endif()
   file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
   string(JOIN " " line ${name} ${label} ${tier} ./${folder} ${ARGN})
@@ -88,30 +94,50 @@ function(aspen_tests_give_way)
   endforeach()
 endfunction()
 
-function(aspen_test name)
-  cmake_parse_arguments(ARG "COMPUTES;EXTENDED" "LABEL;TIMEOUT" "SOURCES;DEPS;PARTS" ${ARGN})
-  if(NOT ASPEN_BUILD_TESTS)
-    return()
-  endif()
-  if(NOT ARG_SOURCES)
-    file(GLOB ARG_SOURCES CONFIGURE_DEPENDS *_test.cc)
-  endif()
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 300)
-  endif()
-  add_executable(${name} ${ARG_SOURCES})
+function(aspen_test_program name computes)
+  add_executable(${name})
   # What they test is compiled as in the product; most tests themselves only have to be built fast.
   # -Og compiles nearly as fast as -O0 does, and runs several times faster.
   set(level -O0)
-  if(ARG_COMPUTES)
+  if(computes)
     set(level -Og)
   endif()
   target_compile_options(${name} PRIVATE ${ASPEN_WARNINGS} ${level})
   if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT ASPEN_SANITIZE)
     target_compile_options(${name} PRIVATE -g0)  # a test that fails names its line itself
   endif()
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} aspen_test_main)
-  set(program $<TARGET_FILE:${name}>)
+  target_link_libraries(${name} PRIVATE aspen_test_main)
+endfunction()
+
+function(aspen_test name)
+  cmake_parse_arguments(ARG "ALONE;COMPUTES;EXTENDED;SHORT;CI" "LABEL;TIMEOUT"
+                        "SOURCES;DEFINITIONS;DEPS;PARTS" ${ARGN})
+  if(NOT ARG_SOURCES)
+    file(GLOB ARG_SOURCES CONFIGURE_DEPENDS *_test.cc)
+  endif()
+  if(NOT ARG_TIMEOUT)
+    set(ARG_TIMEOUT 300)
+  endif()
+  set(target ${name})
+  if(ASPEN_LAYER AND NOT ARG_ALONE AND ARG_LABEL STREQUAL "unit")
+    set(target ${ASPEN_LAYER}_tests)
+  elseif(ASPEN_LAYER AND NOT ARG_ALONE AND ARG_LABEL STREQUAL "contract")
+    set(target contract_tests)
+  endif()
+  if(NOT TARGET ${target})
+    aspen_test_program(${target} ${ARG_COMPUTES})
+  endif()
+  target_sources(${target} PRIVATE ${ARG_SOURCES})
+  target_link_libraries(${target} PRIVATE ${ARG_DEPS})
+  target_compile_definitions(${target} PRIVATE ${ARG_DEFINITIONS})
+  set(program $<TARGET_FILE:${target}>)
+  if(NOT target STREQUAL name)
+    foreach(source IN LISTS ARG_SOURCES)
+      cmake_path(ABSOLUTE_PATH source NORMALIZE)
+      cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
+      list(APPEND program ${source})
+    endforeach()
+  endif()
   if(ARG_LABEL STREQUAL "sim")
     list(PREPEND program nice)
   endif()
@@ -131,7 +157,7 @@ function(aspen_test name)
   endif()
   add_test(NAME ${name} COMMAND ${program})
   foreach(test ${tests})
-    aspen_register_test(${test} ${ARG_LABEL} ${ARG_EXTENDED} ${ARG_TIMEOUT} ${name})
+    aspen_register_test(${test} ${ARG_LABEL} ${ARG_TIMEOUT} ${target})
     if(ASPEN_SANITIZE MATCHES "thread")
       set_property(TEST ${test} PROPERTY ENVIRONMENT
                    TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
@@ -143,7 +169,7 @@ function(aspen_test name)
 endfunction()
 
 function(aspen_script_test name)
-  cmake_parse_arguments(ARG "EXTENDED" "LABEL;TIMEOUT" "NEEDS;COMMAND" ${ARGN})
+  cmake_parse_arguments(ARG "EXTENDED;SHORT;CI" "LABEL;TIMEOUT" "NEEDS;COMMAND" ${ARGN})
   if(aspen-operator IN_LIST ARG_NEEDS AND NOT ASPEN_OPERATOR)
     return()
   endif()
@@ -151,7 +177,7 @@ function(aspen_script_test name)
     set(ARG_TIMEOUT 300)
   endif()
   add_test(NAME ${name} COMMAND ${ARG_COMMAND})
-  aspen_register_test(${name} ${ARG_LABEL} ${ARG_EXTENDED} ${ARG_TIMEOUT} ${ARG_NEEDS})
+  aspen_register_test(${name} ${ARG_LABEL} ${ARG_TIMEOUT} ${ARG_NEEDS})
   set_property(TEST ${name} PROPERTY ENVIRONMENT ASPEN_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
                ASPEN_SOURCE=${CMAKE_SOURCE_DIR})
   if(ASPEN_SANITIZE)
@@ -160,7 +186,7 @@ function(aspen_script_test name)
 endfunction()
 
 function(aspen_python_test name)
-  cmake_parse_arguments(ARG "EXTENDED" "LABEL;TIMEOUT" "NEEDS;SCRIPT" ${ARGN})
+  cmake_parse_arguments(ARG "EXTENDED;SHORT;CI" "LABEL;TIMEOUT" "NEEDS;SCRIPT" ${ARGN})
   if(NOT ARG_SCRIPT)
     set(ARG_SCRIPT ${name}.py)
   endif()
@@ -172,6 +198,8 @@ function(aspen_python_test name)
   set(tier "")
   if(ARG_EXTENDED)
     set(tier EXTENDED)
+  elseif(ARG_SHORT)
+    set(tier SHORT)
   endif()
   aspen_script_test(${name} LABEL ${ARG_LABEL} ${tier} TIMEOUT ${ARG_TIMEOUT} NEEDS ${ARG_NEEDS}
                     COMMAND ${Python3_EXECUTABLE} ${script} ${ARG_SCRIPT})

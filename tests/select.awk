@@ -18,9 +18,9 @@ BEGIN {
   skipped = 0
   for (i in unwanted) if (index($1, unwanted[i]) || in_folder($4, unwanted[i])) skipped = known[i] = 1
   if (skipped) next
-  if (tier != "" && $3 != tier) next
+  if (tier != "" && $3 != tier && !(tier == "quick" && $3 == "short")) next
   if (labels != "" && !index(" " labels " ", " " $2 " ")) next
-  chosen = count == 0 && (labels tier != "" || $3 == "quick" || (all && $3 == "extended"))
+  chosen = count == 0 && (labels tier != "" || $3 == "short" || (all && $3 != "special"))
   for (i = 1; i <= count; ++i) {
     if ($1 != wanted[i] && $3 == "special" && labels == "") continue
     if (index($1, wanted[i]) || in_folder($4, wanted[i])) chosen = matched[i] = 1

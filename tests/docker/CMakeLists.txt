@@ -18,6 +18,6 @@ if(ASPEN_HARDENING AND NOT ASPEN_SANITIZE)
   if(NOT ASPEN_OPERATOR)
     list(REMOVE_ITEM programs aspen-operator)
   endif()
-  aspen_python_test(hardening_test LABEL interop SCRIPT hardening_test.py ${programs}
+  aspen_python_test(hardening_test LABEL interop SHORT SCRIPT hardening_test.py ${programs}
     NEEDS ${programs})
 endif()

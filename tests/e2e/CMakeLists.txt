@@ -20,7 +20,7 @@ if(TARGET aspen-node)
     COMMAND $<TARGET_FILE:aspen-chaos> --node $<TARGET_FILE:aspen-node> --seed 1
             --cycles 1 --actors)
 
-  aspen_python_test(failover_test LABEL interop NEEDS aspen-node aspenctl)
+  aspen_python_test(failover_test LABEL interop SHORT NEEDS aspen-node aspenctl)
   aspen_python_test(quickstart_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
   if(ASPEN_QUIC)
     aspen_python_test(peer_encryption_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)

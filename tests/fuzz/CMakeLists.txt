@@ -58,7 +58,7 @@ target_link_libraries(fuzz PRIVATE ${modules})
 while(tests)
   list(POP_FRONT tests target mutations)
   set(replay fuzz ${target} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${target}.hex)
-  aspen_script_test(fuzz_${target} LABEL unit NEEDS fuzz COMMAND ${replay})
+  aspen_script_test(fuzz_${target} LABEL contract NEEDS fuzz COMMAND ${replay})
   aspen_script_test(fuzz_${target}_mutations LABEL mutations EXTENDED NEEDS fuzz
                     COMMAND ${replay} --mutations ${mutations})
 endwhile()

@@ -14,11 +14,11 @@ from checks import commands  # noqa: E402
 
 BUILD = pathlib.Path(sys.argv.pop(1))
 TESTS = """\
-kv_test unit quick ./kv kv_test
+kv_test unit short ./kv kv_test
 kv_model_test unit extended ./kv kv_model_test
-tls_test unit quick ./net/tls tls_test
+tls_test contract quick ./net/tls tls_test
 tls_processes_test interop extended ./e2e processes_test
-plan_test unit quick ./operator/plan plan_test
+plan_test unit short ./operator/plan plan_test
 life_test kube special ./operator/kube aspen-node
 """
 
@@ -36,13 +36,14 @@ def select(names="", labels="", every="", tier="", skips=""):
 
 class Selection(unittest.TestCase):
     def test_tiers(self):
-        self.assertEqual(select(), ["kv", "tls", "plan"])
+        self.assertEqual(select(), ["kv", "plan"])
+        self.assertEqual(select(tier="quick"), ["kv", "tls", "plan"])
         self.assertEqual(select(every="1"), ["kv", "kv_model", "tls", "tls_processes", "plan"])
 
-    def test_name_selects_from_both_tiers(self):
+    def test_name_selects_from_all_tiers(self):
         self.assertEqual(select("tls"), ["tls", "tls_processes"])
         self.assertEqual(select("model plan"), ["kv_model", "plan"])
-        self.assertEqual(select("tls", labels="unit"), ["tls"])
+        self.assertEqual(select("tls", labels="contract"), ["tls"])
         self.assertEqual(select("kv", tier="quick"), ["kv"])
         self.assertEqual(select("kv", tier="extended"), ["kv_model"])
 
@@ -119,6 +120,12 @@ class Build(unittest.TestCase):
         listed = {line.split()[0] for line in (BUILD / "tests.txt").read_text().splitlines()}
         self.assertIn("kv_test", declared)
         self.assertEqual(declared - listed, set())
+
+    def test_a_ctest_names_every_header_that_defines_tests(self):
+        named = "".join(path.read_text() for path in BUILD.glob("tests/**/CTestTestfile.cmake"))
+        for header in (commands.SOURCE / "tests").rglob("*.h"):
+            if re.search(r"^(TYPED_)?TEST(_F|_P)?\(", header.read_text(), re.M):
+                self.assertIn(header.name, named, "add it to the SOURCES of its test")
 
     def test_every_test_source_is_compiled(self):
         if "ASPEN_OPERATOR:BOOL=OFF" in (BUILD / "CMakeCache.txt").read_text():

@@ -113,7 +113,7 @@ class ProcessesTest(unittest.TestCase):
 
     def test_a_cluster_keeps_the_contract_of_a_store(self):
         environment = dict(os.environ, ASPEN_STORE=self.cluster(1).client[0])
-        subprocess.run([program("store_test"), "--gtest_filter=StoreTest.*", "--gtest_brief=1"],
+        subprocess.run([program("contract_tests"), "--gtest_filter=StoreTest.*", "--gtest_brief=1"],
                        env=environment, check=True)
 
     def test_a_full_cluster_refuses_and_loses_nothing(self):

@@ -42,6 +42,11 @@ struct Components : testing::Test {
     return {file(name + ".crt", issued.certificate), file(name + ".key", issued.key),
             file(name + ".ca", issuer.certificate() + authority.certificate())};
   }
+  std::string new_key(const std::string& name) {
+    return file(
+        name,
+        authority.issue({.hosts = {}, .addresses = {}, .key = support::KeyKind::ed25519}).key);
+  }
   void serve(const TransportOption& transport) {
     server = TcpNode::start(
                  {.name = "server", .address = address, .secret = secret, .transport = transport})
@@ -106,7 +111,7 @@ TEST_F(Components, AClientOnLoopbackDialsBeyondItOnlyIfItsTransportEncrypts) {
   const std::string seed = address;
   address = "far:" + std::to_string(support::free_port());
   serve(transport);
-  const auto other = TcpNode::start({"seed", seed, secret, {address}, {}, {}, transport}).value();
+  const auto other = TcpNode::start({"seed", seed, secret, {address}, {}, transport}).value();
   EXPECT_FALSE(dials_server({.name = {}, .peers = {seed}, .transport = transport}));
   transport.encrypts = true;
   EXPECT_TRUE(dials_server({.name = {}, .peers = {seed}, .transport = transport}));
@@ -202,11 +207,6 @@ TEST_F(Components, RactorOptionsAndItsPortAreCheckedAtTheStart) {
 TEST_F(Components, QuicChecksAPinnedKeyAndTheSecret) {
   EXPECT_EQ(ask(net::quic_transport(), address), Code::invalid_argument) << "a key is no secret";
   secret = "0123456789abcdef";
-  const auto new_key = [this](const std::string& name) {
-    return file(
-        name,
-        authority.issue({.hosts = {}, .addresses = {}, .key = support::KeyKind::ed25519}).key);
-  };
   const std::string key = new_key("own");
   serve(net::quic_transport({.key_file = key}));
   EXPECT_EQ(ask(net::quic_transport(), net::quic_public_key(key).value() + "@" + address),
@@ -242,16 +242,11 @@ TEST_F(Components, APinOnAnAliasHoldsAfterAReconnect) {
 
 TEST_F(Components, GossipDoesNotBypassAWrongPinOnAnAlias) {
   secret = "0123456789abcdef";
-  const auto new_key = [this](const std::string& name) {
-    return file(
-        name,
-        authority.issue({.hosts = {}, .addresses = {}, .key = support::KeyKind::ed25519}).key);
-  };
   const std::string key = new_key("own");
   serve(net::quic_transport({.key_file = key}));
   const TransportOption quic = net::quic_transport();
   const std::string seed = "127.0.0.1:" + std::to_string(support::free_port());
-  const auto other = TcpNode::start({"seed", seed, secret, {address}, {}, {}, quic}).value();
+  const auto other = TcpNode::start({"seed", seed, secret, {address}, {}, quic}).value();
   const std::string alias = "@localhost" + address.substr(address.find(':'));
   net::TcpNodeOptions client{.name = {}, .transport = quic};
   client.peers = {seed, net::quic_public_key(key).value() + alias};

@@ -3,6 +3,5 @@ aspen_test(rocksdb_state_store_test LABEL contract
                    portable_manifest_test.cc blob_garbage_test.cc reclaimer_test.cc crc32c_test.cc
                    quota_file_system_test.cc bulk_read_test.cc blob_cache_test.cc
                    ${CMAKE_SOURCE_DIR}/tests/contract/state_store_contract.cc
-           DEPS aspen_rocksdb)
-target_compile_definitions(rocksdb_state_store_test PRIVATE
-  ASPEN_MANIFEST_SAMPLE="${CMAKE_CURRENT_SOURCE_DIR}/rocksdb-9.10.manifest")
+           DEPS aspen_rocksdb
+           DEFINITIONS ASPEN_MANIFEST_SAMPLE="${CMAKE_CURRENT_SOURCE_DIR}/rocksdb-9.10.manifest")
