@@ -132,7 +132,11 @@ CLI::Option* add_id(CLI::App& app, const std::string& flag, std::uint64_t& id,
 
 // `parsed` outlives `app`.
 void add_grammar(CLI::App& app, Parsed& parsed);
-// The part of it that makes clients wait for each other: watch, lease, lock, elect, alarm.
+// Its parts, each in the folder of its command group.
+void add_cluster_commands(CLI::App& app, Parsed& parsed);
+void add_member_commands(CLI::App& app, Parsed& parsed);
+void add_node_commands(CLI::App& app, Parsed& parsed);
+void add_actor_commands(CLI::App& app, Parsed& parsed);
 void add_coordination_commands(CLI::App& app, Parsed& parsed);
 void add_kv_commands(CLI::App& app, Parsed& parsed);
 void add_auth_commands(CLI::App& app, Parsed& parsed);
