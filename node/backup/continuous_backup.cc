@@ -402,7 +402,6 @@ void ContinuousBackup::note_revision() {
   if (now && now->exact && now->cluster == cluster_) sightings_->add(now->sighting);
 }
 
-// A release without users does not know the call.
 void ContinuousBackup::note_policy() {
   const auto exported = client_.export_auth(policy_settings_.version());
   if (!exported || exported->version() <= policy_settings_.version()) return;

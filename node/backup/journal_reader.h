@@ -24,7 +24,7 @@ class JournalReader {
   void resume(std::string_view archived, std::int64_t unix_ms);
 
   // Returns `position`, or the end of the revisions that the cluster has skipped after it, up to a
-  // failover. A server before 0.5.0 gives no entries and no failure.
+  // failover. A login that may not read all keys gets no entries and no failure.
   [[nodiscard]] Outcome<kv::Revision> pull(kv::Revision position);
   // Whether it has all the entries that it can get before the changes of this revision.
   [[nodiscard]] bool covers(kv::Revision revision) const noexcept {

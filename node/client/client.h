@@ -155,7 +155,7 @@ class Client {
   [[nodiscard]] Outcome<etcdserverpb::TxnResponse> fenced_txn(
       const aspen::v1::FencedTxnRequest& request);
 
-  // All are repeated freely. A server before 0.4.0 answers UNIMPLEMENTED.
+  // All are repeated freely.
   [[nodiscard]] Outcome<aspen::v1::StandbyStatus> standby_status(Within within = std::nullopt);
   [[nodiscard]] Outcome<aspen::v1::StandbyStatus> demote(const aspen::v1::DemoteRequest& request,
                                                          Within within = std::nullopt);

@@ -241,7 +241,7 @@ Failure failure_of(const Server& server, const ::grpc::ClientContext& context,
           server.name,
           code,
           static_cast<int>(status.error_code()),
-          reason.empty() ? legacy_reason(status.error_message()) : parse_reason(reason)};
+          reason.empty() ? reason_of_etcd_text(status.error_message()) : parse_reason(reason)};
 }
 
 Outcome<void> attempt(Servers& servers, std::size_t i, SystemTime deadline, BoundCall call) {

@@ -260,7 +260,7 @@ std::optional<Failure> Watch::take(const etcdserverpb::WatchResponse& response,
                    server,
                    Code::invalid_argument,
                    0,
-                   legacy_reason(reason)};
+                   reason_of_etcd_text(reason)};
   }
   cluster_ = cluster;
   std::int64_t told = response.header().revision();

@@ -159,10 +159,9 @@ LogId announced_origin(const config::InitialCluster& initial, const Replies& rep
   return {};
 }
 
-// Safety: the origin is unknown if no probe has brought it yet, or if the cluster's data
-// directories do not record it (those converted by release 0.3.0). But the configuration entry is
-// the origin until there is a leader, and that needs one of the majority that acknowledged a later
-// write in etcd.
+// Safety: the origin is unknown if the assignment comes before the probe that brings it, or if no
+// member has recorded it. But the configuration entry is the origin until there is a leader, and
+// that needs one of the majority that acknowledged a later write in etcd.
 std::string join_refusal(const config::InitialCluster& initial, const wire::Assign& assign,
                          LogId origin) {
   ASPEN_ASSERT(initial.etcd.has_value());

@@ -57,8 +57,7 @@ void ReplicaBackend::dispatch(ReadAuth&& request, const RequestContext& context,
   parts_.raft.ask_from_outside(replica::Read{operation, deadline}, std::move(finish));
 }
 
-// A change that would fail or do nothing stays out of the log: its entry would have the new format,
-// and so end the chance to roll back a cluster that has no users.
+// A change that would fail or do nothing stays out of the log.
 void ReplicaBackend::dispatch(ChangeAuth&& request, const RequestContext& context,
                               Done<AuthChanged> done) {
   if (request.change.kind == auth::Change::Kind::enable) {

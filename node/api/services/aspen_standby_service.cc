@@ -61,8 +61,7 @@ void apply_role_change(const CallPtr& call, const kv::RoleRequest& command, Then
          [call, then](const auto&) { submit(call, pipeline::GetReplication{}, then); });
 }
 
-// A change that would fail or do nothing stays out of the log: its entry would have the new format,
-// and so end the chance to roll back a cluster that never used a standby.
+// A change that would fail or do nothing stays out of the log.
 void change_role(const Clock& clock, const CallPtr& call, kv::RoleRequest request) {
   const WallTime now = clock.wall();
   request.unix_ms = now.ns / 1'000'000;

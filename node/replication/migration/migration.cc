@@ -6,7 +6,6 @@
 
 #include "node/auth/fences.h"
 #include "node/base/printable.h"
-#include "node/replication/capability.h"
 #include "node/replication/prefix/prefix_fence.h"
 
 namespace aspen::replication {
@@ -59,7 +58,8 @@ Outcome<std::int64_t> set_import_fence(client::Client& to, const std::string& pr
   if (set || !prefix.empty()) return set;
   // A member of 0.5.0 takes the empty prefix for a missing key.
   const bool old = set.error().status == ::grpc::StatusCode::INVALID_ARGUMENT;
-  if (!old && !is_not_capable(set.error())) return set;
+  // The text is etcd's, and so part of the API.
+  if (!old && !set.error().message.starts_with("etcdserver: not capable")) return set;
   return client::refused(
       std::string("the destination can refuse clients' writes to all keys only while every member "
                   "runs 0.6.0 or newer: start or upgrade its members, use --prefix, or pass ") +

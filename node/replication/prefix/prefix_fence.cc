@@ -7,7 +7,6 @@
 #include "node/base/printable.h"
 #include "node/history/revision_bump.h"
 #include "node/platform/posix/clock.h"
-#include "node/replication/capability.h"
 #include "node/replication/migration/fenced_walk.h"
 #include "node/replication/migration/write_batcher.h"
 
@@ -53,10 +52,7 @@ Outcome<std::int64_t> PrefixFence::send(auth::Fence::State state,
 Outcome<void> PrefixFence::record_complete(std::int64_t copied_revision) {
   aspen::v1::SetFenceRequest request;
   request.set_copied_revision(copied_revision);
-  const auto sent = send(auth::Fence::State::restoring, std::move(request));
-  if (sent || sent.error().code == Code::invalid_argument || is_not_capable(sent.error()))
-    return {};
-  return tl::unexpected(sent.error());
+  return send(auth::Fence::State::restoring, std::move(request)).map([](std::int64_t) {});
 }
 
 Outcome<void> PrefixFence::discard() {

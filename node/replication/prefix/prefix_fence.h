@@ -41,8 +41,7 @@ class PrefixFence {
   // Returns the fence that the writes must name. The cluster's revision jumps to `revision_min`.
   [[nodiscard]] Outcome<auth::Fence> begin_restore(ExistingKeys existing,
                                                    std::int64_t revision_min);
-  // After the last write of a move. A cluster with members of 0.4.0 records nothing, which is no
-  // failure.
+  // After the last write of a move.
   [[nodiscard]] Outcome<void> record_complete(std::int64_t copied_revision);
   // Deletes the keys of an incomplete copy.
   [[nodiscard]] Outcome<void> discard();

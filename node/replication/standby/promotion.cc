@@ -4,37 +4,8 @@
 #include <utility>
 
 #include "node/backup/cluster_calls.h"
-#include "node/history/failover_pause.h"
-#include "node/history/revision_bump.h"
-#include "node/kv/replication.h"
-#include "node/platform/posix/clock.h"
 
 namespace aspen::replication {
-namespace {
-
-// A server of 0.4.0 would add a constant. Pauses the follower, and updates `status`.
-Outcome<std::int64_t> choose_bump(client::Client& standby, v1::StandbyStatus& status) {
-  const platform::posix::PosixClock clock;
-  // Without a pause the revision may jump. The server then chooses the bump, or refuses.
-  constexpr std::int64_t servers_default = 0;
-  if (status.role() != v1::CLUSTER_ROLE_STANDBY && status.role() != v1::CLUSTER_ROLE_DEMOTED)
-    return servers_default;
-  v1::FollowRequest pause;
-  pause.set_session(history::failover_session(clock.wall().ns));
-  pause.set_source(status.source());
-  pause.set_timeline(static_cast<std::uint64_t>(status.timelines_size()));
-  auto paused = standby.follow(pause);
-  if (paused) {
-    status = std::move(*paused);
-  } else if (client::may_pass(paused.error())) {  // the promotion reports the other errors
-    return tl::unexpected(paused.error());
-  }
-  const std::int64_t revision = status.header().revision();
-  const std::int64_t known = revision + status.lag_revisions();
-  return std::min(history::bumped_revision(known, clock.wall()) - revision, kv::failover_bump_max);
-}
-
-}  // namespace
 
 Outcome<v1::StandbyStatus> standby_status(client::Client& cluster) {
   auto status = cluster.standby_status();
@@ -87,13 +58,8 @@ Outcome<Failover> fail_over(client::Client& standby, std::int64_t revision_bump)
   }
   v1::PromoteRequest request;
   request.mutable_failover()->set_timeline(static_cast<std::uint64_t>(before->timelines_size()));
-  const auto attempt = [&] {
-    const auto bump = revision_bump != 0 ? revision_bump : choose_bump(standby, *before);
-    return bump.and_then([&](std::int64_t chosen) {
-      request.mutable_failover()->set_revision_bump(chosen);
-      return standby.promote_standby(request);
-    });
-  };
+  request.mutable_failover()->set_revision_bump(revision_bump);
+  const auto attempt = [&] { return standby.promote_standby(request); };
   return retry_transient(attempt).map([&before](v1::StandbyStatus&& after) {
     return Failover{std::move(*before), std::move(after)};
   });

@@ -9,7 +9,7 @@
 
 namespace aspen::replication {
 
-// As Client::standby_status(), with a message for a server that is too old.
+// As Client::standby_status(), and the result has at least one timeline.
 [[nodiscard]] Outcome<v1::StandbyStatus> standby_status(client::Client& cluster);
 
 // The status has the demotion token.
@@ -23,7 +23,7 @@ struct Failover {
   v1::StandbyStatus before;
   v1::StandbyStatus after;
 };
-// `revision_bump` 0: the default.
+// `revision_bump` 0: the server chooses it by its clock.
 [[nodiscard]] Outcome<Failover> fail_over(client::Client& standby, std::int64_t revision_bump);
 
 }  // namespace aspen::replication

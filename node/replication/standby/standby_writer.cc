@@ -12,7 +12,6 @@
 #include "node/kv/errors.h"
 #include "node/kv/layout.h"
 #include "node/platform/posix/entropy.h"
-#include "node/replication/capability.h"
 #include "node/replication/prefix/prefix_fence.h"
 
 namespace aspen::replication {
@@ -24,7 +23,7 @@ using BatchKind = kv::ReplicationBatch::Kind;
 constexpr std::size_t piece_bytes_wanted = kv::replay_part_bytes_max / 4 * 3;
 constexpr std::size_t item_overhead_bytes = 32;
 
-// Empty without authentication, and from a server of 0.4.0.
+// Empty without authentication, and from a change log of 0.4.0.
 std::string key_generation_of(const std::string& policy) {
   return auth::decode<auth::Update>(policy).value_or(auth::Update()).settings.key_generation();
 }
@@ -67,15 +66,6 @@ Outcome<kv::Revision> StandbyWriter::submit(v1::ReplayRequest& request, bool wai
   request.set_session(session_);
   request.set_sequence(++sequence_);
   const auto again = [&](Failure& failure) {
-    // Replication must go on. The generations still differ at the next change of users.
-    if (request.rotates_token_key() && is_not_capable(failure)) {
-      request.set_rotates_token_key(false);
-      failure.message =
-          "the standby's tokens stay valid until users change while all its members run 0.5.0 or "
-          "newer";
-      on_retry_(failure);
-      return true;
-    }
     const bool passes =
         client::may_pass(failure) || (waits_for_space && failure.code == Code::no_space);
     if (passes) on_retry_(failure);

@@ -67,7 +67,7 @@ class SnapshotSender {
   void receive(Instant now, const PeerId& from, const Message& message);
   // The end of a read. An error ends the transfer: the files are not what they were.
   void chunk_read(Instant now, const ReadChunk& read, const Result<Bytes>& content);
-  // This node leads again. A receiver of an earlier release ignores offers of former terms.
+  // This node leads again. A receiver prefers the offer with the later term.
   void renew(const PeerId& to, Term term) noexcept;
   // The transfer to a peer is of no use any more.
   void cancel(const PeerId& to);
