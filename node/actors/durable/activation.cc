@@ -247,8 +247,7 @@ void Activation::list_deletions(const Layout& layout) {
 }
 
 std::string Activation::tombstone() {
-  std::vector<store::Operation> unused;
-  receipts_.save_log({}, false, unused);
+  receipts_.forget_log();
   receipts_.save(record_);
   record_.reminders.clear();
   return encode(record_);

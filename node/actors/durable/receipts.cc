@@ -181,6 +181,11 @@ void Receipts::save_log(const std::string& prefix, std::vector<store::Operation>
   out.emplace_back(store::Put{prefix + hex(last_segment_, segment_digits), encode(appended)});
 }
 
+void Receipts::forget_log() noexcept {
+  log_.clear();
+  for (Entry& entry : entries_) entry.segment = 0;
+}
+
 // `forgotten` makes a reader that knows no log refuse the calls whose receipts are there.
 void Receipts::save(Record& record) {
   record.forgotten = evicted_;

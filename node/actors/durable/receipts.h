@@ -50,6 +50,8 @@ class Receipts {
 
   // Appends the changes of the log, whose keys begin with `prefix`.
   void save_log(const std::string& prefix, std::vector<store::Operation>& out);
+  // The log has been deleted: its receipts move to the record.
+  void forget_log() noexcept;
   // Whether save_log() has anything to do.
   [[nodiscard]] bool needs_log() const noexcept { return !log_.empty() || outgrow_record(); }
   // Gives the record the receipts that are not in the log.

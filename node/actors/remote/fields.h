@@ -54,15 +54,10 @@ concept NamesFields = requires(std::remove_const_t<T>& value) {
 template <class T>
 concept HasFields = NamesFields<T> || std::is_aggregate_v<std::remove_const_t<T>>;
 
-template <class T>
-inline constexpr std::size_t binding_count = count_fields<T>();
-template <>
-inline constexpr std::size_t binding_count<Error> = std::tuple_size_v<Error>;
-
 // Calls `use(field...)` with references to the members of an aggregate.
 template <class T, class F>
 constexpr decltype(auto) with_members(T& value, F&& use) {
-  constexpr std::size_t count = binding_count<std::remove_const_t<T>>;
+  constexpr std::size_t count = count_fields<std::remove_const_t<T>>();
   static_assert(count <= fields_max,
                 "more than 32 fields: nest a struct, and replace C arrays, whose elements count, "
                 "with std::array. A durable actor's state that is already "

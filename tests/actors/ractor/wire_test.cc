@@ -29,7 +29,7 @@ class Trickle final : public Stream {
   std::size_t taken_ = 0;
 };
 
-const char* fault_in(std::string_view body) {
+std::string fault_in(std::string_view body) {
   const Result<wire::Message> message = wire::decode(body);
   return message.has_value() ? "" : message.error().what;
 }
@@ -107,17 +107,17 @@ TEST(WireTest, AFrameThatClaimsTooMuchIsRefusedByItsHead) {
 
 TEST(WireTest, NonsenseIsRefusedWithItsReason) {
   using namespace std::string_literals;
-  EXPECT_STREQ(fault_in("\x0a\x05\x0a"), "malformed protobuf");  // cut off
-  EXPECT_STREQ(fault_in("\x0b"), "malformed protobuf");          // a group
-  EXPECT_STREQ(fault_in("\x12\x04\x0a\x02\x0a\x00"s),
-               "protobuf field has the wrong wire type");  // Cast.to
-  EXPECT_STREQ(fault_in("\x12\x05\x0a\x03\x1a\x01\xff"), "string is not valid UTF-8");
+  EXPECT_EQ(fault_in("\x0a\x05\x0a"), "malformed protobuf");  // cut off
+  EXPECT_EQ(fault_in("\x0b"), "malformed protobuf");          // a group
+  EXPECT_EQ(fault_in("\x12\x04\x0a\x02\x0a\x00"s),
+            "protobuf field has the wrong wire type");  // Cast.to
+  EXPECT_EQ(fault_in("\x12\x05\x0a\x03\x1a\x01\xff"), "string is not valid UTF-8");
   std::string actors;
   for (std::size_t i = 0; i <= list_entries_max; ++i) actors += "\x0a\x00"s;
   std::string body;
   Output(body).block(3, 1 + varint_bytes(actors.size()) + actors.size());
   Output(body).block(1, actors.size());
-  EXPECT_STREQ(fault_in(body + actors), "list has too many entries");
+  EXPECT_EQ(fault_in(body + actors), "list has too many entries");
 }
 
 TEST(WireTest, WhatALaterVersionSaysIsPassedOver) {

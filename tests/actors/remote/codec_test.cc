@@ -132,8 +132,8 @@ struct Move {
 }  // namespace first
 namespace same {
 struct Move {
-  int left;
-  int top;
+  int y;
+  int x;
 };
 }  // namespace same
 namespace other {
@@ -149,6 +149,10 @@ TEST(Codec, TheKeyIsTheNameAndTheFields) {
   EXPECT_NE(kind_of<first::Move>.key, kind_of<other::Move>.key);
   EXPECT_NE(name_mark_of(kind_of<Point>.key), name_mark_of(kind_of<first::Move>.key));
   EXPECT_EQ(kind_of<Point>.shape, kind_of<first::Move>.shape);
+  struct Failed {
+    Error error;
+  };
+  static_assert(!serializable<Failed>);
 }
 
 TEST(Codec, WhatCannotTravelSaysSoAtCompileTime) {

@@ -242,7 +242,7 @@ TEST_F(TwoNodes, ASharedGroupHasTheSameMembersOnAllNodes) {
 
 // ---- who is linked with whom
 
-TEST(DiscoveryMode, WhoIsMetTellsOfItsPeersAndAllGetConnected) {
+TEST(Discovery, WhoIsMetTellsOfItsPeersAndAllGetConnected) {
   SimPrograms programs(3, 5);
   programs.start();
   programs.world.run_for(3s);
@@ -254,7 +254,7 @@ TEST(DiscoveryMode, WhoIsMetTellsOfItsPeersAndAllGetConnected) {
   }
 }
 
-TEST(DiscoveryMode, ADirectNodeIsLinkedWithItsPeersAlone) {
+TEST(Discovery, ADirectNodeIsLinkedWithItsPeersAlone) {
   SimPrograms programs(4, 3);
   for (auto& [name, program] : programs.all()) program->options.discovery = DiscoveryMode::direct;
   programs.start();
@@ -264,7 +264,7 @@ TEST(DiscoveryMode, ADirectNodeIsLinkedWithItsPeersAlone) {
   EXPECT_EQ(programs["b"].count(NodeEvent::Kind::ready, "c"), 0U);
 }
 
-TEST(DiscoveryMode, EventsTellOfANodesWholeVisit) {
+TEST(Discovery, EventsTellOfANodesWholeVisit) {
   SimPrograms programs(5);
   programs.start();
   programs.world.run_for(1s);
@@ -280,12 +280,13 @@ TEST(DiscoveryMode, EventsTellOfANodesWholeVisit) {
     }
   }
   using Of = NodeEvent::Kind;
-  const std::vector<Of> visit{Of::proven, Of::ready, Of::cut, Of::gone, Of::proven, Of::ready};
+  const std::vector<Of> visit{Of::authenticated, Of::ready,         Of::disconnected,
+                              Of::down,          Of::authenticated, Of::ready};
   std::erase(kinds, Of::refused);  // dials that nobody took
   EXPECT_EQ(kinds, visit);
 }
 
-TEST(DiscoveryMode, WhoDoesNotKnowTheSecretIsRefusedAndHearsWhy) {
+TEST(Discovery, WhoDoesNotKnowTheSecretIsRefusedAndHearsWhy) {
   SimPrograms programs(6);
   programs["b"].setup.secret = "another";
   programs.start();
@@ -305,7 +306,7 @@ struct Door final : ListenerSink {
   }
 };
 
-TEST(DiscoveryMode, AStreamThatTheProgramBringsIsALinkAndTheNextOneGoesOn) {
+TEST(Discovery, AStreamThatTheProgramBringsIsALinkAndTheNextOneGoesOn) {
   SimPrograms programs(8);
   SimProgram& a = programs["a"];
   SimProgram& b = programs["b"];
@@ -334,7 +335,7 @@ TEST(DiscoveryMode, AStreamThatTheProgramBringsIsALinkAndTheNextOneGoesOn) {
   EXPECT_EQ(a.count(NodeEvent::Kind::down), 0U);
 }
 
-TEST(DiscoveryMode, BadOptionsAreRefusedWithWords) {
+TEST(Discovery, BadOptionsAreRefusedWithWords) {
   SimPrograms programs(7);
   SimProgram& a = programs["a"];
   a.options.address = "nowhere";

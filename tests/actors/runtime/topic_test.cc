@@ -186,7 +186,7 @@ TEST_F(OutputLaw, WhoFollowsAgainAfterARestartHearsEverythingOnce) {
 }
 
 TEST_F(OutputLaw, WhoHasEndedGivesItsPlaceToOthersThoughNothingIsSent) {
-  for (std::size_t i = 0; i <= followers_max; ++i) {
+  for (std::size_t i = 0; i <= subscribers_max; ++i) {
     const auto passer = sim.spawn<Reader>({.restart = Restart::temporary}, std::ref(lines)).value();
     ASSERT_TRUE(market.tell(Follow{passer}));
     sim.run_until_idle();
