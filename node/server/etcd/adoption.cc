@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <cerrno>
 #include <sstream>
 #include <utility>
 #include <vector>
@@ -12,6 +11,7 @@
 #include "node/platform/posix/clock.h"
 #include "node/server/bootstrap_plan.h"
 #include "node/server/etcd/fence.h"
+#include "node/server/etcd/legacy_layout.h"
 #include "node/server/etcd/live_copy.h"
 #include "node/storage/data_directory/convert.h"
 #include "node/storage/data_directory/etcd_layout.h"
@@ -27,10 +27,6 @@ namespace {
 
 constexpr const char* origin_file = "/origin";  // "TERM INDEX"
 constexpr const char* forced_file = "/forced";  // the last start had --force-new-cluster
-
-bool crosses_volumes(const Result<void>& renamed) {
-  return !renamed && (renamed.error().detail == EXDEV || renamed.error().detail == EBUSY);
-}
 
 }  // namespace
 
@@ -91,10 +87,8 @@ Result<void> Adoption::record_force() {
 std::unique_ptr<StartFailure> Adoption::arrange() {
   const std::string& directory = paths_.data_directory;
   std::vector<std::unique_ptr<FileLock>> locks;
-  for (const char* root : {"", data_directory::legacy_etcd_root, data_directory::etcd_root}) {
-    const std::string path = (directory + root).append("/").append(data_directory::lock_file);
-    if (!path_exists(path)) continue;
-    Result<std::unique_ptr<FileLock>> locked = ports_.files.lock(path);
+  for (const char* root : {"", data_directory::etcd_root}) {
+    Result<std::unique_ptr<FileLock>> locked = lock_root(ports_.files, directory + root);
     if (!locked) return lock_failure(directory, locked.error());
     locks.push_back(std::move(*locked));
   }
@@ -103,16 +97,16 @@ std::unique_ptr<StartFailure> Adoption::arrange() {
     if (!locked) return failure("--data-dir " + directory + ": member/snap/db", locked.error());
     etcd_lock_ = std::move(*locked);
   }
-  auto surveyed = survey(ports_.files, paths_, settings_);
+  const auto layout = migrate_layout(ports_.files, ports_.log, paths_, settings_);
+  if (!layout) return std::make_unique<StartFailure>(layout.error());
+  auto surveyed = survey(ports_.files, paths_, settings_, {layout->root});
   if (!surveyed) return std::make_unique<StartFailure>(surveyed.error());
   found_ = std::move(*surveyed);
   if (found_.used && !found_.live_copy) {
     const std::string node = data_directory::node_directory(ports_.files, directory);
     if (auto full = data_directory::make_room_to_start(ports_.files, ports_.log, node)) return full;
   }
-  // Safety: the fence comes first. Release 0.3.0 would convert again if it missed its root.
-  const Result<void> fenced = found_.used ? fence() : Result<void>();
-  if (auto failed = failure_of(fenced ? move_roots() : fenced)) return failed;
+  if (auto failed = found_.used ? failure_of(fence()) : nullptr) return failed;
   return found_.live_copy ? adopt_copy() : nullptr;
 }
 
@@ -155,51 +149,10 @@ void Adoption::exit_if_replaced() const {
   ::_exit(exit_durability);
 }
 
-Result<void> Adoption::move_roots() {
-  FileSystem& files = ports_.files;
-  const std::string& directory = paths_.data_directory;
-  const std::string inner = directory + data_directory::etcd_root;
-  const auto move = [&](const std::string& from, const std::string& to) {
-    return files.create_directory(directory + "/member")
-        .and_then([&] { return files.rename(from, to); })
-        .and_then([&] { return files.sync_directory(directory + "/member"); })
-        .and_then([&] { return files.sync_directory(directory); });
-  };
-  for (const std::string& root : found_.superseded) {
-    std::string aside = unused_path(inner + "-superseded");
-    Result<void> moved = move(root, aside);
-    if (crosses_volumes(moved)) {
-      aside = unused_path(root + "-superseded");
-      moved = move(root, aside);
-    }
-    if (!moved) return moved;
-    ports_.log.warn("node", "ignoring an older copy of this member's data; it can be deleted",
-                    {{"directory", aside}});
-  }
-  if (found_.root == inner || found_.root == directory) return {};
-  const Result<void> moved = move(found_.root, inner);
-  if (crosses_volumes(moved)) {
-    ports_.log.warn("node", "Aspen's data stays outside member/, which is on another volume",
-                    {{"directory", found_.root}});
-    return {};
-  }
-  if (!moved) return moved;
-  ports_.log.warn("node", "moved Aspen's data into member/; deleting member/ wipes this member",
-                  {{"directory", inner}});
-  found_.root = inner;
-  return {};
-}
-
 std::unique_ptr<StartFailure> Adoption::create_self_signed() {
-  // Clients may trust the certificate that release 0.3.0 made.
-  const std::string legacy = found_.root + "/self-signed/client";
   for (const SelfSigned& pair : settings_.self_signed) {
     const std::string folder = pair.cert_file.substr(0, pair.cert_file.rfind('/'));
     const Result<void> made = ports_.files.create_directory(folder).and_then([&] {
-      if (folder.ends_with("/client")) {
-        ASPEN_MAYBE(ports_.files.rename(legacy + ".crt", pair.cert_file).has_value());
-        ASPEN_MAYBE(ports_.files.rename(legacy + ".key", pair.key_file).has_value());
-      }
       return net::tls::ensure_self_signed(pair.cert_file, pair.key_file, pair.hosts,
                                           settings_.self_signed_years);
     });

@@ -50,7 +50,6 @@ class Adoption final : public SwitchHooks {
 
  private:
   [[nodiscard]] std::unique_ptr<StartFailure> arrange();
-  [[nodiscard]] Result<void> move_roots();
   [[nodiscard]] std::unique_ptr<StartFailure> adopt_copy();
   [[nodiscard]] std::unique_ptr<StartFailure> create_self_signed();
   [[nodiscard]] std::unique_ptr<StartFailure> stage();

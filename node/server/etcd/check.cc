@@ -16,9 +16,9 @@
 #include "node/net/tcp/file.h"
 #include "node/platform/posix/file_system.h"
 #include "node/server/etcd/fence.h"
+#include "node/server/etcd/legacy_layout.h"
 #include "node/server/etcd/survey.h"
 #include "node/server/lifecycle.h"
-#include "node/storage/data_directory/etcd_layout.h"
 #include "node/storage/etcd_files/etcd_backup.h"
 
 namespace aspen::etcd {
@@ -159,12 +159,8 @@ std::string describe_start(const Survey& found, const etcd_files::EtcdPaths& pat
     return "The data directory has a copy of a running member. A start would verify it, and make "
            "it a new cluster of one with a revision bump.\n";
   }
-  std::string text = "The data directory has Aspen's data in " + found.root + ". A start would " +
-                     (found.removed ? "wait for this removed member to be added.\n" : "use it.\n");
-  if (found.root == paths.data_directory + data_directory::legacy_etcd_root) {
-    text += "It would move that folder into member/.\n";
-  }
-  return text;
+  return "The data directory has Aspen's data in " + found.root + ". A start would " +
+         (found.removed ? "wait for this removed member to be added.\n" : "use it.\n");
 }
 
 }  // namespace
@@ -173,9 +169,11 @@ tl::expected<std::string, StartFailure> check_start(const EtcdSettings& settings
   platform::posix::PosixFileSystem files(platform::posix::Access::read_only);
   etcd_files::EtcdPaths paths{settings.node.data_dir, settings.node.wal_dir};
   paths.running = is_locked(paths.backend());
-  auto found = survey(files, paths, settings);
+  const auto layout = plan_layout(files, paths);
+  if (!layout) return tl::unexpected(layout.error());
+  auto found = survey(files, paths, settings, layout->root);
   for (int attempt = 1; !found && paths.running && attempt < live_read_attempts; ++attempt) {
-    found = survey(files, paths, settings);
+    found = survey(files, paths, settings, layout->root);
   }
   if (!found) return tl::unexpected(found.error());
   std::unique_ptr<StartFailure> failed = check_config(settings, *found, log);
@@ -186,11 +184,12 @@ tl::expected<std::string, StartFailure> check_start(const EtcdSettings& settings
   if (found->etcd) warn_of_users(files, paths, log);
   std::string text = "The flags, certificates and keys are accepted.\n";
   text += describe_start(*found, paths);
+  if (layout->moves) text += "It would move that folder into member/.\n";
   if (!paths.wal_directory.empty()) {
     text += "The log would be in " + paths.wal_directory + ".\n";
   }
-  for (const std::string& root : found->superseded) {
-    text.append("It would move the superseded data in ").append(root).append(" aside.\n");
+  if (!layout->superseded.empty()) {
+    text += "It would move the superseded data in " + layout->superseded + " aside.\n";
   }
   if (settings.force_new_cluster && (found->used || found->etcd)) {
     text += "--force-new-cluster would make this member a cluster of one.\n";

@@ -17,7 +17,7 @@
 namespace aspen::etcd {
 
 // A file in Aspen's root. It has note_of() the etcd data beside it, and `fenced_note` once that is
-// set aside. Release 0.3.0 needs it to start on a fenced directory.
+// set aside.
 inline constexpr const char* note_file = "/converted-from";
 inline constexpr const char* fenced_note = "fenced\n";
 [[nodiscard]] std::string note_of(const etcd_files::EtcdDirectory& etcd);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "node/base/assert.h"
+#include "node/server/etcd/fence.h"
 #include "node/storage/data_directory/etcd_layout.h"
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
@@ -44,6 +45,12 @@ const char* describe_older(FileSystem& files, const std::string& older, const st
 }
 
 }  // namespace
+
+Result<std::unique_ptr<FileLock>> lock_root(FileSystem& files, const std::string& root) {
+  const std::string path = root + "/" + data_directory::lock_file;
+  if (!path_exists(path)) return nullptr;
+  return files.lock(path);
+}
 
 std::unique_ptr<StartFailure> lock_failure(const std::string& data_dir, const Error& error) {
   const std::string why =

@@ -27,6 +27,9 @@ inline constexpr const char* marker_file = "/0-running";
 // `generation`: the highest one in `root`.
 [[nodiscard]] bool is_live_copy(FileSystem& files, const std::string& root,
                                 std::uint64_t generation);
+// Null if the root has no LOCK file yet.
+[[nodiscard]] Result<std::unique_ptr<FileLock>> lock_root(FileSystem& files,
+                                                          const std::string& root);
 // Of a LOCK file below `data_dir` that cannot be created or locked.
 [[nodiscard]] std::unique_ptr<StartFailure> lock_failure(const std::string& data_dir,
                                                          const Error& error);

@@ -8,7 +8,6 @@
 #include "node/base/written_address.h"
 #include "node/server/etcd/fence.h"
 #include "node/server/etcd/generations.h"
-#include "node/server/etcd/legacy_restore.h"
 #include "node/server/etcd/live_copy.h"
 #include "node/storage/data_directory/data_directory.h"
 #include "node/storage/data_directory/etcd_layout.h"
@@ -22,16 +21,6 @@ namespace {
 constexpr const char* replace_or_restore =
     "replace this member (member remove, member add, --initial-cluster-state existing), or restore "
     "a snapshot if it is the only one";
-
-struct Root {
-  std::string path;
-  std::string directory{};  // of the node
-  bool used = false;
-  bool removed = false;
-  bool live_copy = false;
-  std::optional<Error> damage{};  // of the identity; such a root counts as used
-  std::string note{};
-};
 
 Root read_root(FileSystem& files, const std::string& path, const std::string& directory) {
   const auto has = [&directory](const char* name) { return path_exists(directory + "/" + name); };
@@ -50,18 +39,20 @@ Root read_root(FileSystem& files, const std::string& path, const std::string& di
   return root;
 }
 
-Result<Root> read_generations(FileSystem& files, const std::string& path) {
-  return data_directory::newest_generation(files, path).map([&](std::uint64_t generation) {
-    Root root = read_root(files, path, path + "/" + std::to_string(generation));
-    root.live_copy = is_live_copy(files, path, generation);
-    return root;
-  });
+// What to move away to be rid of a root.
+std::string files_of(const std::string& data_dir, const Root& root) {
+  return root.path == data_dir ? "everything but member/ in " + data_dir : root.path;
 }
 
 class Surveyor {
  public:
-  Surveyor(FileSystem& files, const etcd_files::EtcdPaths& paths, const EtcdSettings& settings)
-      : files_(files), paths_(paths), settings_(settings), dir_(paths.data_directory) {}
+  Surveyor(FileSystem& files, const etcd_files::EtcdPaths& paths, const EtcdSettings& settings,
+           const RootChoice& choice)
+      : files_(files),
+        paths_(paths),
+        settings_(settings),
+        choice_(choice),
+        dir_(paths.data_directory) {}
 
   tl::expected<Survey, StartFailure> run() {
     out_.initial = settings_.node.initial_cluster;
@@ -82,11 +73,7 @@ class Surveyor {
   [[nodiscard]] Failed refuse(const std::string& why, int status = exit_identity) const {
     return std::make_unique<StartFailure>(StartFailure{status, "--data-dir " + dir_ + ": " + why});
   }
-  // What to move away to be rid of a root.
-  [[nodiscard]] std::string files_of(const Root& root) const {
-    return root.path == dir_ ? "everything but member/ in " + dir_ : root.path;
-  }
-  // Likewise, of all data.
+  // What to move away to be rid of all data.
   [[nodiscard]] std::string all_files() const {
     const bool inside = root_.path == dir_ + data_directory::etcd_root;
     return inside ? dir_ + "/member" : "everything in " + dir_;
@@ -96,29 +83,16 @@ class Surveyor {
     if (path_exists(dir_ + "/snap/db") && !path_exists(dir_ + "/member")) {
       return refuse("it is the member/ folder of a data directory: set --data-dir to its parent");
     }
-    const Result<Root> inner = read_generations(files_, dir_ + data_directory::etcd_root);
-    const Result<Root> legacy = read_generations(files_, dir_ + data_directory::legacy_etcd_root);
-    if (!inner || !legacy) {
-      return refuse("expected a directory that this user can read and write: " +
-                        text_of(inner ? legacy.error() : inner.error()),
-                    exit_usage);
+    const Result<Root> own = read_generations(files_, choice_.path);
+    if (!own) {
+      return refuse(
+          "expected a directory that this user can read and write: " + text_of(own.error()),
+          exit_usage);
     }
-    const std::string state = dir_ + "/" + data_directory::state_folder;
-    const bool of_node = path_exists(dir_ + "/" + data_directory::identity_file) ||
-                         path_exists(state + "/db") || path_exists(state + "/LIVE") ||
-                         path_exists(dir_ + "/" + data_directory::recovering_file);
-    const Root flat = of_node ? read_root(files_, dir_, dir_) : Root{dir_};
-    const Root& outer = flat.used ? flat : *legacy;
-    if (inner->used && outer.used && !outer.live_copy) {
-      return refuse("it has two sets of Aspen's data. Move the one that you do not want away: " +
-                    files_of(*inner) + ", or " + files_of(outer));
-    }
-    root_ = outer.used && !inner->used ? outer : *inner;
-    if (flat.used) return nullptr;
-    // kubeadm has put its copy of a 0.3.0 member back, and etcd's old files with it.
-    if (inner->used && legacy->used) root_.note = legacy->note;
-    const std::string& other = root_.path == inner->path ? legacy->path : inner->path;
-    if (path_exists(other + "/" + data_directory::lock_file)) out_.superseded.push_back(other);
+    const Root flat = read_node_root(files_, dir_);
+    if (own->used && flat.used) return std::make_unique<StartFailure>(two_sets(dir_, *own, flat));
+    root_ = flat.used ? flat : *own;
+    if (choice_.note) root_.note = *choice_.note;
     return nullptr;
   }
 
@@ -142,13 +116,7 @@ class Surveyor {
     }
     Result<etcd_files::EtcdDirectory> found = etcd_files::inspect(files_, paths_);
     const bool unreadable = !found && found.error().code == Code::permission_denied;
-    if (root_.used && !unreadable) {
-      const Succession succession = succession_of(found);
-      if (succession == Succession::converted) return nullptr;
-      if (succession == Succession::unknown) return refuse_two_histories();
-      out_.superseded.push_back(root_.path);
-      root_ = {dir_ + data_directory::etcd_root};
-    }
+    if (root_.used && !unreadable) return is_converted(found) ? nullptr : refuse_two_histories();
     if (!found) return refuse_etcd_files(found.error());
     out_.etcd = std::move(*found);
     return nullptr;
@@ -170,16 +138,10 @@ class Surveyor {
         exit_durability);
   }
 
-  [[nodiscard]] Succession succession_of(const Result<etcd_files::EtcdDirectory>& found) const {
+  [[nodiscard]] bool is_converted(const Result<etcd_files::EtcdDirectory>& found) const {
+    if (found) return root_.note == note_of(*found);
     // An interrupted fence leaves a part of the converted files.
-    const bool same = found ? root_.note == note_of(*found)
-                            : found.error().code == Code::corrupt && !root_.note.empty() &&
-                                  root_.note != fenced_note;
-    if (found && found->restored && root_.path == dir_ + data_directory::legacy_etcd_root) {
-      // 0.3.0 does not start beside files that differ from its note, so those came later.
-      return same ? succession_by_time(files_, paths_, root_.path) : Succession::restored;
-    }
-    return same ? Succession::converted : Succession::unknown;
+    return found.error().code == Code::corrupt && !root_.note.empty() && root_.note != fenced_note;
   }
 
   [[nodiscard]] Failed refuse_two_histories() const {
@@ -188,7 +150,7 @@ class Surveyor {
         "member/snap/db is not Aspen's placeholder: etcd has run here or its files were replaced, "
         "so etcd's data and Aspen's have different histories. To keep Aspen's, move " +
         note + paths_.snap() + " and " + paths_.wal() + " away. To convert etcd's instead, move " +
-        files_of(root_) + " away; every member then needs etcd's data");
+        files_of(dir_, root_) + " away; every member then needs etcd's data");
   }
 
   Failed check_copy() {
@@ -283,6 +245,7 @@ class Surveyor {
   FileSystem& files_;
   const etcd_files::EtcdPaths& paths_;
   const EtcdSettings& settings_;
+  const RootChoice& choice_;
   const std::string& dir_;
   Root root_;
   Survey out_;
@@ -290,9 +253,32 @@ class Surveyor {
 
 }  // namespace
 
+Result<Root> read_generations(FileSystem& files, const std::string& path) {
+  return data_directory::newest_generation(files, path).map([&](std::uint64_t generation) {
+    Root root = read_root(files, path, path + "/" + std::to_string(generation));
+    root.live_copy = is_live_copy(files, path, generation);
+    return root;
+  });
+}
+
+Root read_node_root(FileSystem& files, const std::string& data_dir) {
+  const std::string state = data_dir + "/" + data_directory::state_folder;
+  const bool of_node = path_exists(data_dir + "/" + data_directory::identity_file) ||
+                       path_exists(state + "/db") || path_exists(state + "/LIVE") ||
+                       path_exists(data_dir + "/" + data_directory::recovering_file);
+  return of_node ? read_root(files, data_dir, data_dir) : Root{data_dir};
+}
+
+StartFailure two_sets(const std::string& data_dir, const Root& one, const Root& other) {
+  return {exit_identity, "--data-dir " + data_dir +
+                             ": it has two sets of Aspen's data. Move the one that you do not want "
+                             "away: " +
+                             files_of(data_dir, one) + ", or " + files_of(data_dir, other)};
+}
+
 tl::expected<Survey, StartFailure> survey(FileSystem& files, const etcd_files::EtcdPaths& paths,
-                                          const EtcdSettings& settings) {
-  return Surveyor(files, paths, settings).run();
+                                          const EtcdSettings& settings, const RootChoice& choice) {
+  return Surveyor(files, paths, settings, choice).run();
 }
 
 std::string peer_address_of(const etcd_files::EtcdMember& member) {

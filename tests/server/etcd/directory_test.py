@@ -53,6 +53,14 @@ class DirectoryTest(MembersTest):
         self.assertNotIn(self.one.process.poll(), (None, 0))
         self.assertIn(text, self.one.log())
 
+    def check(self, status, text, *flags):
+        before = None if self.one.process and self.one.process.poll() is None else tree(self.folder)
+        done = run_once("--check", *self.one.flags(), *flags)
+        self.assertIn(text, done.stderr if status else done.stdout, done)
+        self.assertEqual(done.returncode, status)
+        if before is not None:
+            self.assertEqual(tree(self.folder), before)
+
     def restored(self, member=None, members=None):
         """A new member/ with the snapshot."""
         member = member or self.one
@@ -164,14 +172,6 @@ class OneMember(DirectoryTest):
 
 
 class Check(DirectoryTest):
-    def check(self, status, text, *flags):
-        before = None if self.one.process and self.one.process.poll() is None else tree(self.folder)
-        done = run_once("--check", *self.one.flags(), *flags)
-        self.assertIn(text, done.stderr if status else done.stdout, done)
-        self.assertEqual(done.returncode, status)
-        if before is not None:
-            self.assertEqual(tree(self.folder), before)
-
     def test_settings(self):
         url = self.one.client_url.replace("http", "https")
         https = ["--listen-client-urls", url, "--advertise-client-urls", url]
@@ -285,6 +285,7 @@ class Released(DirectoryTest):
         releases.extract("09a013e-converted", self.folder)
 
     def test_upgrade(self):
+        self.check(0, "move that folder into member/")
         self.serves("later", then="upgraded")
         self.refuses("member/snap/db", program=ETCD)
         self.serves("upgraded")
@@ -299,10 +300,38 @@ class Released(DirectoryTest):
         self.serves("later")
         self.assertCountEqual(os.listdir(f"{self.member}/wal"), ["aspen.wal", "before-aspen"])
 
+    def test_a_crash_between_the_fence_and_the_move(self):
+        self.serves("later", then="upgraded")
+        os.rename(f"{self.member}/aspen", f"{self.one.data_dir}/aspen")
+        self.serves("upgraded")
+        self.assertEqual(os.listdir(self.one.data_dir), ["member"])
+
+    def test_a_refusal_leaves_the_old_layout(self):
+        [identity] = glob.glob(f"{self.one.data_dir}/aspen/*/identity")
+        os.truncate(identity, 9)
+        before = tree(self.one.data_dir)
+        self.refuses("identity file")
+        self.assertEqual(tree(self.one.data_dir), before)
+
+    def test_two_sets_of_data_are_refused(self):
+        shutil.copytree(f"{self.one.data_dir}/aspen", f"{self.folder}/stopped")
+        self.serves("later")
+        os.rename(f"{self.folder}/stopped", f"{self.one.data_dir}/aspen")
+        self.refuses("two sets of Aspen's data")
+
+    def test_the_previous_release_opens_the_result(self):
+        if missing := releases.missing(releases.PREVIOUS, ["aspen-etcd"]):
+            self.skipTest(missing)
+        releases.unpack(releases.PREVIOUS, self.folder, ["aspen-etcd"])
+        self.serves("later", then="upgraded")
+        self.serves("upgraded", then="rolled back", program=f"{self.folder}/aspen-etcd")
+        self.serves("rolled back")
+
     def test_the_same_snapshot_was_restored_again(self):
         # etcd derives the IDs from the peer URL, which was this one. Nothing connects to it.
         listen, self.one.peer_url = self.one.peer_url, "http://127.0.0.1:17101"
         self.swap_in(self.restored())
+        self.check(0, "move the superseded data", "--listen-peer-urls", listen)
         self.serves("saved", "--listen-peer-urls", listen)
 
     def test_a_copy_without_times_is_no_restore(self):
@@ -313,6 +342,7 @@ class Released(DirectoryTest):
     def test_kubeadm_puts_its_copy_back_after_the_upgrade(self):
         self.serves("later", then="upgraded")
         run("cp", "-r", f"{self.folder}/killed/.", self.one.data_dir)
+        self.check(0, "move the superseded data")
         self.serves("upgraded")
 
 
