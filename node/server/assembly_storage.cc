@@ -13,6 +13,7 @@
 #include "node/replica/repair/damage.h"
 #include "node/server/assembly_parts.h"
 #include "node/storage/data_directory/etcd_layout.h"
+#include "node/storage/data_directory/first_entry.h"
 #include "node/storage/data_directory/log_location.h"
 #include "node/storage/snapshot/part_directory.h"
 #include "node/storage/wal/segment_log.h"
@@ -37,10 +38,9 @@ constexpr Error error_outdated_directory{Code::corrupt, replica::outdated_damage
 constexpr Error error_outdated_log{Code::corrupt,
                                    "the log in --wal-dir is older than the data directory"};
 
-// The end of a state that the log cannot continue. A log that begins after entry 1 is that of a
-// restore, whose missing state has its own message.
+// The end of a state that the log cannot continue.
 std::optional<Index> end_of_outdated_state(const StateStore& state, const LogRecovered& log) {
-  if (state.damage() || log.purged.index <= Index(1)) return std::nullopt;
+  if (state.damage()) return std::nullopt;
   const Result<kv::State> read = kv::read_state(state);
   if (!read || read->applied.index >= log.purged.index) return std::nullopt;
   return read->applied.index;
@@ -179,9 +179,11 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
     return tl::unexpected<Error>(opened.error());
   }
   if (const auto& torn = (*opened)->torn_tail()) report_torn_tail(log, *torn, (*opened)->last());
-  if (auto fits = check_separate_log((*opened)->recovered(), of.cluster); !fits) {
-    return tl::unexpected(fits.error());
-  }
+  const Result<void> fits = check_separate_log((*opened)->recovered(), of.cluster).and_then([&] {
+    return data_directory::purge_restored_entry(**opened, {of, directory.identity_store(), *state},
+                                                log);
+  });
+  if (!fits) return tl::unexpected(fits.error());
   const std::shared_ptr<LogStore> store(std::move(*opened));
   fatal.watch(store);
   return store;

@@ -218,8 +218,7 @@ void RaftActor::start(Context& context) noexcept {
   begun.self = place_.identity.self;
   begun.seed = ports_.entropy.u64();
   begun.tuning = tuning_of(options_);
-  Result<Booted> booted = boot_state(std::move(begun), log_->recovered(), ports_.state,
-                                     initial_state_of(place_.identity, ports_.identity));
+  Result<Booted> booted = boot_state(std::move(begun), log_->recovered(), ports_.state);
   if (!booted) return ports_.fatal.fail("log", booted.error());
   ports_.telemetry
       .gauge({"aspen_server_id",

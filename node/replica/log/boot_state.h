@@ -6,7 +6,6 @@
 
 #include "node/base/error.h"
 #include "node/kv/types.h"
-#include "node/port/identity_store.h"
 #include "node/port/log_store.h"
 #include "node/port/state_store.h"
 #include "node/raft/core.h"
@@ -24,6 +23,6 @@ struct Booted {
 // corrupt (the log has lost its end: the member has to be replaced), invalid_argument (the tuning),
 // io_error, unsupported.
 [[nodiscard]] Result<Booted> boot_state(raft::BootState begun, const LogRecovered& recovered,
-                                        StateStore& state, InitialState initial);
+                                        StateStore& state);
 
 }  // namespace aspen::replica

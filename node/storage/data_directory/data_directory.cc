@@ -238,7 +238,7 @@ std::unique_ptr<StartFailure> DataDirectory::check_restored(const StateStore& st
   };
   const std::string snapshots = snapshot_directory();
   const Result<kv::State> read = kv::read_state(state);
-  // Releases up to 0.4.0 restore a backup of etcd at entry 1, which every new log has.
+  // A state at entry 1 needs no manifest, because every new log has that entry.
   if (read && read->applied.index > Index(1)) {
     const Result<bool> kept = snapshot::keeps_manifest_of(parts_.files, snapshots, read->applied);
     if (!kept) return failure(snapshots, kept.error());

@@ -18,6 +18,7 @@
 #include "node/kv/store.h"
 #include "node/storage/data_directory/aside.h"
 #include "node/storage/data_directory/file_identity_store.h"
+#include "node/storage/data_directory/first_entry.h"
 #include "node/storage/data_directory/founding.h"
 #include "node/storage/data_directory/layout.h"
 #include "node/storage/data_directory/log_location.h"
@@ -128,7 +129,7 @@ Result<std::unique_ptr<SegmentLog>> open_log_after(const kv::Store& store, FileS
   auto log = open_log(files, directory, of);
   if (!log) return log;
   FileIdentityStore identities(files, directory);
-  const Index restored(initial_state_of(of.identity, identities) == InitialState::empty ? 0 : 1);
+  const Index restored(may_have_restored(of.identity, identities) ? 1 : 0);
   if (store.applied().index >= std::max((*log)->recovered().purged.index, restored)) return log;
   return tl::unexpected(error_state_lost);
 }

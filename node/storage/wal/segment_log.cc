@@ -27,15 +27,9 @@ std::size_t record_entries(const LogBatch& state, std::span<const Entry> entries
   return entries.size();
 }
 
-LogRecovered summary(const Recovery& recovery) {
-  LogRecovered recovered;
-  recovered.hard_state = recovery.hard_state;
-  recovered.purged = recovery.index.purged();
-  recovered.runs = recovery.index.runs();
-  recovered.last = recovery.index.last();
-  recovered.config_entries = recovery.index.configs();
-  recovered.config_at_purge = recovery.index.config_at_purge();
-  return recovered;
+LogRecovered summary(const HardState& hard_state, const EntryIndex& index) {
+  return {hard_state,   index.purged(),  index.runs(),
+          index.last(), index.configs(), index.config_at_purge()};
 }
 
 }  // namespace
@@ -58,7 +52,7 @@ SegmentLog::SegmentLog(FileSystem& files, SegmentLogOptions options, Recovery re
     : lock_(std::move(lock)),
       files_(files),
       options_(std::move(options)),
-      recovered_(summary(recovery)),
+      recovered_(summary(recovery.hard_state, recovery.index)),
       torn_tail_(std::move(recovery.torn)),
       hard_state_(recovery.hard_state),
       chain_(recovery.chain),
@@ -390,8 +384,6 @@ Result<void> SegmentLog::purge(Index through) {
     if (config.id.index <= mark.purged.index) mark.config = config;
   }
   if (auto written = write_mark(mark); !written) return written;
-  if (auto synced = sync_now(); !synced) return synced;
-  write_hint(tail_, 0);
   {
     const std::lock_guard lock(mutex_);
     index_.purge(mark.purged);
@@ -399,6 +391,18 @@ Result<void> SegmentLog::purge(Index through) {
   release(count);
   if (auto sound = pool_.status(); !sound) return poison(sound.error());
   return check();
+}
+
+void SegmentLog::skip_through(Index through) {
+  const std::lock_guard lock(mutex_);
+  index_.purge({index_.term_at(through), through});
+  recovered_ = summary(hard_state_, index_);
+}
+
+Result<void> SegmentLog::record_skip() {
+  if (auto sound = check(); !sound) return sound;
+  return write_mark(
+      {index_.purged(), segments_.front().generation, hard_state_, index_.config_at_purge()});
 }
 
 Index SegmentLog::purge_for(std::uint64_t bytes_max) const {
@@ -425,8 +429,12 @@ Result<void> SegmentLog::write_mark(const MarkBody& mark) {
   }
   const EncodedRecord& record = encoder_.body(next_header(RecordKind::mark), body, salt_);
   if (auto written = write_record(record); !written) return written;
-  const std::lock_guard lock(mutex_);
-  tail_ += record.record_bytes;
+  {
+    const std::lock_guard lock(mutex_);
+    tail_ += record.record_bytes;
+  }
+  if (auto synced = sync_now(); !synced) return synced;
+  write_hint(tail_, 0);
   return {};
 }
 

@@ -113,6 +113,12 @@ class SegmentLog final : public LogStore {
   [[nodiscard]] LogSpace space() const override;
   void limit_spares(SpareSegments limit) override { pool_.limit(limit); }
 
+  // Purges exactly these entries, also in recovered(), and frees no segment. The next open finds
+  // them again unless record_skip() succeeds. Precondition: nothing was appended since the open.
+  void skip_through(Index through);
+  // Possible errors: those of purge().
+  [[nodiscard]] Result<void> record_skip();
+
  private:
   struct Chunk;
   struct Plan;
@@ -135,6 +141,7 @@ class SegmentLog final : public LogStore {
   [[nodiscard]] Result<void> sync_now();
   // Gives the oldest segments back. Precondition: recovery can do without them, durably.
   void release(std::size_t count);
+  // Durable.
   [[nodiscard]] Result<void> write_mark(const MarkBody& mark);
   [[nodiscard]] RecordHeader next_header(RecordKind kind) const;
   [[nodiscard]] Result<void> check() const;

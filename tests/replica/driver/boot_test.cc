@@ -44,7 +44,7 @@ TEST(Boot, TheReplicaAnswersWhileItsLogIsOpened) {
   const SteadyClock clock;
   sim::SimEntropy entropy{Prng(13)};
   MemoryIdentityStore identity;
-  identity.identity = identity.plan = alone();
+  identity.identity = alone();
   auto log = std::make_shared<contract::MemoryLogStore>();
   contract::MemoryStateStore state;
   NoPeers peers;

@@ -2,11 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include "node/kv/lineage.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/kv/machine.h"
 #include "tests/replica/pieces.h"
-#include "tests/replica/sim_cluster.h"
 
 namespace aspen::replica {
 namespace {
@@ -35,7 +33,7 @@ struct BootStateTest : testing::Test {
 };
 
 TEST_F(BootStateTest, TheCoreBeginsWhereLogAndStateAre) {
-  const auto booted = boot_state(begun, log_until(5), state, InitialState::empty);
+  const auto booted = boot_state(begun, log_until(5), state);
   ASSERT_TRUE(booted.has_value()) << booted.error().what;
   EXPECT_EQ(booted->core.last, Index(5));
   EXPECT_EQ(booted->core.applied, Index(2));
@@ -43,47 +41,19 @@ TEST_F(BootStateTest, TheCoreBeginsWhereLogAndStateAre) {
   EXPECT_EQ(booted->revision, 3);
 }
 
-TEST_F(BootStateTest, ALogDoesNotPassForTheHistoryOfARestoredState) {
-  contract::MemoryStateStore restored;
-  kv::Machine of_restored{restored};
-  of_restored.append(kv::CompactRequest{1, false});
-  ASSERT_EQ(of_restored.apply_all().size(), 1U);
-  ASSERT_TRUE(restored.flush().has_value());
-  EXPECT_EQ(boot_state(begun, log_until(5), restored, InitialState::empty)->core.purged, LogId());
-
-  ASSERT_TRUE(kv::extend_lineage(restored, {ClusterId(), ClusterId(7)}).has_value());
-  for (const std::uint64_t last : {1U, 5U}) {
-    auto booted = boot_state(begun, log_until(last), restored, InitialState::empty);
-    const raft::Metrics metrics = raft::Core(std::move(booted->core)).metrics();
-    EXPECT_EQ(metrics.purged, (LogId{Term(1), Index(1)}));
-    EXPECT_EQ(metrics.last.index, Index(last));
-  }
-}
-
 TEST_F(BootStateTest, AStateBeyondTheLogIsDamage) {
-  EXPECT_EQ(boot_state(begun, log_until(1), state, InitialState::empty).error().code,
-            Code::corrupt);
+  EXPECT_EQ(boot_state(begun, log_until(1), state).error().code, Code::corrupt);
 }
 
-TEST_F(BootStateTest, ALostStateIsReplayedOnlyIfTheClusterBeganEmpty) {
+TEST_F(BootStateTest, ALostStateIsReplayedOnlyFromAWholeLog) {
   contract::MemoryStateStore lost;
-  EXPECT_EQ(boot_state(begun, log_until(5), lost, InitialState::empty)->core.purged, LogId());
+  LogRecovered log = log_until(5);
+  EXPECT_EQ(boot_state(begun, log, lost)->core.purged, LogId());
   EXPECT_FALSE(lost.damage());
-  EXPECT_EQ(boot_state(begun, log_until(5), lost, InitialState::maybe_restored)->core.purged.index,
-            Index(1));
+  log.purged = {Term(1), Index(1)};
+  log.runs = {{Index(2), Term(1)}};
+  EXPECT_EQ(boot_state(begun, log, lost)->core.applied, Index(1));
   EXPECT_TRUE(lost.damage());
-}
-
-TEST(InitialStateOf, ASingleFounderIsProvenByItsOwnPlan) {
-  MemoryIdentityStore store;
-  Identity identity{ClusterId(1), node_member(1).peer, "n1", three_nodes()};
-  EXPECT_EQ(initial_state_of(identity, store), InitialState::empty);
-  identity.bootstrap.members.resize(1);
-  EXPECT_EQ(initial_state_of(identity, store), InitialState::maybe_restored);
-  store.plan = identity;
-  EXPECT_EQ(initial_state_of(identity, store), InitialState::empty);
-  identity.self = node_member(2).peer;
-  EXPECT_EQ(initial_state_of(identity, store), InitialState::maybe_restored);
 }
 
 }  // namespace

@@ -17,7 +17,8 @@ foreach(program node etcd)
   aspen_python_test(missing_files_${program}_test LABEL interop EXTENDED TIMEOUT 600
                     NEEDS aspen-${program} aspenctl SCRIPT missing_files_test.py aspen-${program})
   aspen_python_test(missing_files_upgraded_${program}_test LABEL interop EXTENDED TIMEOUT 600
-                    NEEDS aspen-${program} SCRIPT missing_files_test.py aspen-${program} 135ce28)
+                    NEEDS aspen-${program} aspenctl
+                    SCRIPT missing_files_test.py aspen-${program} 135ce28)
 endforeach()
 aspen_python_test(log_files_test LABEL interop NEEDS aspen-etcd aspen-node aspenctl)
 aspen_python_test(restored_join_test LABEL interop NEEDS aspen-etcd aspen-node aspenctl)

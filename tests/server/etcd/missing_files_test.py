@@ -15,7 +15,7 @@ import shutil
 import subprocess
 import sys
 
-from conversion import RESTORER, can_restore, run
+from conversion import ASPENCTL, RESTORER, can_restore, run
 from cluster import Cluster, EtcdCluster, wait_until
 from gateway_client import GatewayClient, coded
 import releases
@@ -170,7 +170,19 @@ def restored_by(release, node, program):
     """The log of such a member begins at entry 1, but lacks the restored keys."""
     archive = releases.extract(f"{release}-restored", node.dir)
     os.rename(archive / program, node.data_dir(0))
-    sweep(node, f"restored-by-{release}", json.loads((archive / f"{program}.json").read_text()))
+    pairs = json.loads((archive / f"{program}.json").read_text())
+    sweep(node, f"restored-by-{release}", pairs)
+    with case("the purge of entry 1 is recorded, and the previous release reads the log"):
+        assert start_once(node) == pairs
+        dump = run(ASPENCTL, "log", "dump", "--data-dir", node.data_dir(0))
+        assert json.loads(dump.splitlines()[0])["index"] == 2, dump
+        if not releases.missing(releases.PREVIOUS, [program]):
+            releases.unpack(releases.PREVIOUS, node.dir, [program])
+            if isinstance(node, Cluster):
+                node.programs[0] = node.dir
+            else:
+                node.binary = os.path.join(node.dir, program)
+            assert start_once(node) == pairs
 
 
 def main(program, release=None):
