@@ -3,23 +3,12 @@
 namespace aspen::client {
 namespace {
 
-using AuthStub = etcdserverpb::Auth::Stub;
-
-template <class Stub>
-struct Sender {
-  Stub& stub;
-  ::grpc::ClientContext& context;
-
-  template <class Request, class Response, class Fill>
-  ::grpc::Status operator()(::grpc::Status (Stub::*method)(::grpc::ClientContext*, const Request&,
-                                                           Response*),
-                            const Fill& fill) const {
-    Request request;
-    fill(request);
-    Response response;
-    return (stub.*method)(&context, request, &response);
-  }
-};
+template <class Request>
+std::unique_ptr<Request> filled(const auto& fill) {
+  auto request = std::make_unique<Request>();
+  fill(*request);
+  return request;
+}
 
 void encode_limits(const auth::Limits& limits, aspen::v1::Limits& out) {
   out.set_prefix(limits.prefix);
@@ -32,52 +21,51 @@ void encode_limits(const auth::Limits& limits, aspen::v1::Limits& out) {
 
 }  // namespace
 
-::grpc::Status send_change(Server& server, ::grpc::ClientContext& context,
-                           const auth::Change& change) {
-  const Sender<AuthStub> send{*server.auth, context};
+std::unique_ptr<Transport::Message> request_for(const auth::Change& change) {
+  namespace pb = etcdserverpb;
   const auth::Permission& permission = change.permission;
   switch (change.kind) {
     using enum auth::Change::Kind;
     case enable:
-      return send(&AuthStub::AuthEnable, [](auto&) {});
+      return std::make_unique<pb::AuthEnableRequest>();
     case disable:
-      return send(&AuthStub::AuthDisable, [](auto&) {});
+      return std::make_unique<pb::AuthDisableRequest>();
     case add_user:
-      return send(&AuthStub::UserAdd, [&](auto& out) {
+      return filled<pb::AuthUserAddRequest>([&](auto& out) {
         out.set_name(change.user);
         out.set_password(change.secret);
         out.mutable_options()->set_no_password(change.no_password);
       });
     case delete_user:
-      return send(&AuthStub::UserDelete, [&](auto& out) { out.set_name(change.user); });
+      return filled<pb::AuthUserDeleteRequest>([&](auto& out) { out.set_name(change.user); });
     case change_password:
-      return send(&AuthStub::UserChangePassword, [&](auto& out) {
+      return filled<pb::AuthUserChangePasswordRequest>([&](auto& out) {
         out.set_name(change.user);
         out.set_password(change.secret);
       });
     case grant_role:
-      return send(&AuthStub::UserGrantRole, [&](auto& out) {
+      return filled<pb::AuthUserGrantRoleRequest>([&](auto& out) {
         out.set_user(change.user);
         out.set_role(change.role);
       });
     case revoke_role:
-      return send(&AuthStub::UserRevokeRole, [&](auto& out) {
+      return filled<pb::AuthUserRevokeRoleRequest>([&](auto& out) {
         out.set_name(change.user);
         out.set_role(change.role);
       });
     case add_role:
-      return send(&AuthStub::RoleAdd, [&](auto& out) { out.set_name(change.role); });
+      return filled<pb::AuthRoleAddRequest>([&](auto& out) { out.set_name(change.role); });
     case delete_role:
-      return send(&AuthStub::RoleDelete, [&](auto& out) { out.set_role(change.role); });
+      return filled<pb::AuthRoleDeleteRequest>([&](auto& out) { out.set_role(change.role); });
     case grant_permission:
-      return send(&AuthStub::RoleGrantPermission, [&](auto& out) {
+      return filled<pb::AuthRoleGrantPermissionRequest>([&](auto& out) {
         out.set_name(change.role);
         out.mutable_perm()->set_permtype(static_cast<authpb::Permission::Type>(permission.mode));
         out.mutable_perm()->set_key(permission.key);
         out.mutable_perm()->set_range_end(permission.range_end);
       });
     case revoke_permission:
-      return send(&AuthStub::RoleRevokePermission, [&](auto& out) {
+      return filled<pb::AuthRoleRevokePermissionRequest>([&](auto& out) {
         out.set_role(change.role);
         out.set_key(permission.key);
         out.set_range_end(permission.range_end);
@@ -85,8 +73,7 @@ void encode_limits(const auth::Limits& limits, aspen::v1::Limits& out) {
     case set_limits:
       break;
   }
-  using AccessStub = aspen::v1::Access::Stub;
-  return Sender<AccessStub>{*server.access, context}(&AccessStub::SetLimits, [&](auto& out) {
+  return filled<v1::SetLimitsRequest>([&](auto& out) {
     out.set_role(change.role);
     encode_limits(change.limits, *out.mutable_limits());
   });

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "etcd/rpc.grpc.pb.h"
 #include "node/base/assert.h"
 #include "node/client/auth_calls.h"
 #include "node/client/server.h"
@@ -18,27 +19,8 @@ struct Limits {
       : repeat(how), within(time) {}
 };
 
-using KvStub = etcdserverpb::KV::Stub;
-using LeaseStub = etcdserverpb::Lease::Stub;
-using MaintenanceStub = etcdserverpb::Maintenance::Stub;
-using EtcdClusterStub = etcdserverpb::Cluster::Stub;
-using AuthStub = etcdserverpb::Auth::Stub;
-using AccessStub = aspen::v1::Access::Stub;
-using StandbyStub = aspen::v1::Standby::Stub;
-using ClusterStub = aspen::v1::Cluster::Stub;
-using ActorsStub = aspen::v1::Actors::Stub;
-
-template <class Stub, class Request, class Response>
-Invoke<Response> unary(std::unique_ptr<Stub> Server::*stub,
-                       ::grpc::Status (Stub::*method)(::grpc::ClientContext*, const Request&,
-                                                      Response*),
-                       const Request& request = Request::default_instance()) {
-  const auto send = [stub, method, &request](Server& to, ::grpc::ClientContext& context,
-                                             Response& response) {
-    return (*(to.*stub).*method)(&context, request, &response);
-  };
-  return {send, &request};
-}
+using Message = Transport::Message;
+namespace pb = etcdserverpb;
 
 }  // namespace
 
@@ -47,22 +29,18 @@ struct Client::State {
   std::vector<std::string> names;
 
   template <class Response>
-  Outcome<Response> at(std::size_t i, Limits limits, const Invoke<Response>& invoke) {
+  Outcome<Response> at(std::size_t i, Limits limits, const Message& request) const {
     Response response;
-    const Outcome<void> sent = send_to(i, limits, {invoke, response});
-    if (!sent) return tl::unexpected(sent.error());
-    return response;
+    return send_to(i, limits, {request, response}).map([&] { return std::move(response); });
   }
 
   template <class Response>
-  Outcome<Response> anywhere(Limits limits, const Invoke<Response>& invoke) {
+  Outcome<Response> anywhere(Limits limits, const Message& request) const {
     Response response;
-    const Outcome<void> sent = send_anywhere(limits, {invoke, response});
-    if (!sent) return tl::unexpected(sent.error());
-    return response;
+    return send_anywhere(limits, {request, response}).map([&] { return std::move(response); });
   }
 
-  [[nodiscard]] Outcome<void> send_to(std::size_t i, Limits limits, BoundCall call) const {
+  [[nodiscard]] Outcome<void> send_to(std::size_t i, Limits limits, const MethodCall& call) const {
     return concluded(attempt(*servers, i, deadline_of(limits), call), limits.repeat);
   }
 
@@ -80,7 +58,7 @@ struct Client::State {
   }
 
   // Each endpoint once, beginning with the next in turn.
-  [[nodiscard]] Outcome<void> send_anywhere(Limits limits, BoundCall call) const {
+  [[nodiscard]] Outcome<void> send_anywhere(Limits limits, const MethodCall& call) const {
     const SystemTime deadline = deadline_of(limits);
     const Repeat repeat = limits.repeat;
     const std::size_t first = servers->next.load();
@@ -166,47 +144,43 @@ Client::Client(std::unique_ptr<State> state) : state_(std::move(state)) {
 }
 Client::~Client() = default;
 
-Outcome<etcdserverpb::RangeResponse> Client::range(const etcdserverpb::RangeRequest& request) {
-  return state_->anywhere(Repeat::freely, unary(&Server::kv, &KvStub::Range, request));
+Outcome<pb::RangeResponse> Client::range(const pb::RangeRequest& request) {
+  return state_->anywhere<pb::RangeResponse>(Repeat::freely, request);
 }
 
-Outcome<etcdserverpb::PutResponse> Client::put(const etcdserverpb::PutRequest& request) {
-  return state_->anywhere(Repeat::if_not_applied, unary(&Server::kv, &KvStub::Put, request));
+Outcome<pb::PutResponse> Client::put(const pb::PutRequest& request) {
+  return state_->anywhere<pb::PutResponse>(Repeat::if_not_applied, request);
 }
 
-Outcome<etcdserverpb::DeleteRangeResponse> Client::delete_range(
-    const etcdserverpb::DeleteRangeRequest& request) {
-  return state_->anywhere(Repeat::if_not_applied,
-                          unary(&Server::kv, &KvStub::DeleteRange, request));
+Outcome<pb::DeleteRangeResponse> Client::delete_range(const pb::DeleteRangeRequest& request) {
+  return state_->anywhere<pb::DeleteRangeResponse>(Repeat::if_not_applied, request);
 }
 
-Outcome<etcdserverpb::TxnResponse> Client::txn(const etcdserverpb::TxnRequest& request,
-                                               Repeat repeat) {
-  return state_->anywhere(repeat, unary(&Server::kv, &KvStub::Txn, request));
+Outcome<pb::TxnResponse> Client::txn(const pb::TxnRequest& request, Repeat repeat) {
+  return state_->anywhere<pb::TxnResponse>(repeat, request);
 }
 
-Outcome<etcdserverpb::CompactionResponse> Client::compact(
-    const etcdserverpb::CompactionRequest& request) {
-  return state_->anywhere(Repeat::if_not_applied, unary(&Server::kv, &KvStub::Compact, request));
+Outcome<pb::CompactionResponse> Client::compact(const pb::CompactionRequest& request) {
+  return state_->anywhere<pb::CompactionResponse>(Repeat::if_not_applied, request);
 }
 
-Outcome<etcdserverpb::LeaseGrantResponse> Client::grant_lease(
-    const etcdserverpb::LeaseGrantRequest& request, Repeat repeat) {
-  return state_->anywhere(repeat, unary(&Server::lease, &LeaseStub::LeaseGrant, request));
+Outcome<pb::LeaseGrantResponse> Client::grant_lease(const pb::LeaseGrantRequest& request,
+                                                    Repeat repeat) {
+  return state_->anywhere<pb::LeaseGrantResponse>(repeat, request);
 }
 
-Outcome<etcdserverpb::LeaseRevokeResponse> Client::revoke_lease(std::int64_t id) {
-  etcdserverpb::LeaseRevokeRequest request;
+Outcome<pb::LeaseRevokeResponse> Client::revoke_lease(std::int64_t id) {
+  pb::LeaseRevokeRequest request;
   request.set_id(id);
-  return state_->anywhere(Repeat::if_not_applied,
-                          unary(&Server::lease, &LeaseStub::LeaseRevoke, request));
+  return state_->anywhere<pb::LeaseRevokeResponse>(Repeat::if_not_applied, request);
 }
 
-Outcome<etcdserverpb::LeaseKeepAliveResponse> Client::renew_lease(std::int64_t id, Within within) {
-  etcdserverpb::LeaseKeepAliveRequest request;
+Outcome<pb::LeaseKeepAliveResponse> Client::renew_lease(std::int64_t id, Within within) {
+  pb::LeaseKeepAliveRequest request;
   request.set_id(id);
-  const auto send = [&request](Server& endpoint, auto& context, auto& response) {
-    const auto stream = endpoint.lease->LeaseKeepAlive(&context);
+  pb::LeaseKeepAliveResponse response;
+  const auto send = [&](Server& to, ::grpc::ClientContext& context) {
+    const auto stream = pb::Lease::Stub(to.channel).LeaseKeepAlive(&context);
     const bool answered = stream->Write(request) && stream->Read(&response);
     if (answered) context.TryCancel();  // a server need not end the stream when its client does
     const ::grpc::Status status = stream->Finish();
@@ -215,235 +189,216 @@ Outcome<etcdserverpb::LeaseKeepAliveResponse> Client::renew_lease(std::int64_t i
                ? ::grpc::Status(::grpc::StatusCode::UNAVAILABLE, "the server sent no response")
                : status;
   };
-  return state_->anywhere<etcdserverpb::LeaseKeepAliveResponse>({Repeat::freely, within},
-                                                                {send, &request});
+  const MethodCall call{request, response, send};
+  return state_->send_anywhere({Repeat::freely, within}, call).map([&] { return response; });
 }
 
-Outcome<etcdserverpb::LeaseTimeToLiveResponse> Client::lease_time_to_live(
-    const etcdserverpb::LeaseTimeToLiveRequest& request) {
-  return state_->anywhere(Repeat::freely,
-                          unary(&Server::lease, &LeaseStub::LeaseTimeToLive, request));
+Outcome<pb::LeaseTimeToLiveResponse> Client::lease_time_to_live(
+    const pb::LeaseTimeToLiveRequest& request) {
+  return state_->anywhere<pb::LeaseTimeToLiveResponse>(Repeat::freely, request);
 }
 
-Outcome<etcdserverpb::LeaseLeasesResponse> Client::leases() {
-  return state_->anywhere(Repeat::freely, unary(&Server::lease, &LeaseStub::LeaseLeases));
+Outcome<pb::LeaseLeasesResponse> Client::leases() {
+  return state_->anywhere<pb::LeaseLeasesResponse>(Repeat::freely, pb::LeaseLeasesRequest());
 }
 
-Outcome<etcdserverpb::AlarmResponse> Client::alarm(const etcdserverpb::AlarmRequest& request) {
-  return state_->anywhere(Repeat::freely,
-                          unary(&Server::maintenance, &MaintenanceStub::Alarm, request));
+Outcome<pb::AlarmResponse> Client::alarm(const pb::AlarmRequest& request) {
+  return state_->anywhere<pb::AlarmResponse>(Repeat::freely, request);
 }
 
-Outcome<etcdserverpb::MemberListResponse> Client::member_list() {
-  etcdserverpb::MemberListRequest request;
+Outcome<pb::MemberListResponse> Client::member_list() {
+  pb::MemberListRequest request;
   request.set_linearizable(true);
-  return state_->anywhere(Repeat::freely,
-                          unary(&Server::etcd_cluster, &EtcdClusterStub::MemberList, request));
+  return state_->anywhere<pb::MemberListResponse>(Repeat::freely, request);
 }
 
 Outcome<void> Client::change_auth(const auth::Change& change) {
   // Each kind of change has its own response, and none holds more than a header.
-  return state_
-      ->anywhere<etcdserverpb::ResponseHeader>(
-          Repeat::if_not_applied,
-          [&change](Server& to, auto& context, auto&) { return send_change(to, context, change); })
-      .map([](const auto&) {});
+  pb::AuthEnableResponse response;
+  return state_->send_anywhere(Repeat::if_not_applied, {*request_for(change), response});
 }
 
-Outcome<etcdserverpb::AuthStatusResponse> Client::auth_status(Within within) {
-  return state_->anywhere({Repeat::freely, within}, unary(&Server::auth, &AuthStub::AuthStatus));
+Outcome<pb::AuthStatusResponse> Client::auth_status(Within within) {
+  return state_->anywhere<pb::AuthStatusResponse>({Repeat::freely, within},
+                                                  pb::AuthStatusRequest());
 }
 
-Outcome<etcdserverpb::AuthUserGetResponse> Client::user(const std::string& name) {
-  etcdserverpb::AuthUserGetRequest request;
+Outcome<pb::AuthUserGetResponse> Client::user(const std::string& name) {
+  pb::AuthUserGetRequest request;
   request.set_name(name);
-  return state_->anywhere(Repeat::freely, unary(&Server::auth, &AuthStub::UserGet, request));
+  return state_->anywhere<pb::AuthUserGetResponse>(Repeat::freely, request);
 }
 
-Outcome<etcdserverpb::AuthUserListResponse> Client::users() {
-  return state_->anywhere(Repeat::freely, unary(&Server::auth, &AuthStub::UserList));
+Outcome<pb::AuthUserListResponse> Client::users() {
+  return state_->anywhere<pb::AuthUserListResponse>(Repeat::freely, pb::AuthUserListRequest());
 }
 
-Outcome<etcdserverpb::AuthRoleGetResponse> Client::role(const std::string& name) {
-  etcdserverpb::AuthRoleGetRequest request;
+Outcome<pb::AuthRoleGetResponse> Client::role(const std::string& name) {
+  pb::AuthRoleGetRequest request;
   request.set_role(name);
-  return state_->anywhere(Repeat::freely, unary(&Server::auth, &AuthStub::RoleGet, request));
+  return state_->anywhere<pb::AuthRoleGetResponse>(Repeat::freely, request);
 }
 
-Outcome<etcdserverpb::AuthRoleListResponse> Client::roles() {
-  return state_->anywhere(Repeat::freely, unary(&Server::auth, &AuthStub::RoleList));
+Outcome<pb::AuthRoleListResponse> Client::roles() {
+  return state_->anywhere<pb::AuthRoleListResponse>(Repeat::freely, pb::AuthRoleListRequest());
 }
 
-Outcome<aspen::v1::RoleUsage> Client::role_limits(const std::string& name) {
-  aspen::v1::GetLimitsRequest request;
+Outcome<v1::RoleUsage> Client::role_limits(const std::string& name) {
+  v1::GetLimitsRequest request;
   request.set_role(name);
-  return state_->anywhere(Repeat::freely, unary(&Server::access, &AccessStub::GetLimits, request));
+  return state_->anywhere<v1::RoleUsage>(Repeat::freely, request);
 }
 
-Outcome<aspen::v1::ExportResponse> Client::export_auth(std::uint64_t known_version, Within within) {
-  aspen::v1::ExportRequest request;
+Outcome<v1::ExportResponse> Client::export_auth(std::uint64_t known_version, Within within) {
+  v1::ExportRequest request;
   request.set_known_version(known_version);
-  return state_->anywhere({Repeat::freely, within},
-                          unary(&Server::access, &AccessStub::Export, request));
+  return state_->anywhere<v1::ExportResponse>({Repeat::freely, within}, request);
 }
 
-Outcome<aspen::v1::SetFenceResponse> Client::set_fence(const aspen::v1::SetFenceRequest& request) {
-  return state_->anywhere(Repeat::freely, unary(&Server::access, &AccessStub::SetFence, request));
+Outcome<v1::SetFenceResponse> Client::set_fence(const v1::SetFenceRequest& request) {
+  return state_->anywhere<v1::SetFenceResponse>(Repeat::freely, request);
 }
 
-Outcome<aspen::v1::ListFencesResponse> Client::fences() {
-  return state_->anywhere(Repeat::freely, unary(&Server::access, &AccessStub::ListFences));
+Outcome<v1::ListFencesResponse> Client::fences() {
+  return state_->anywhere<v1::ListFencesResponse>(Repeat::freely, v1::ListFencesRequest());
 }
 
-Outcome<etcdserverpb::TxnResponse> Client::fenced_txn(const aspen::v1::FencedTxnRequest& request) {
-  return state_->anywhere(Repeat::freely, unary(&Server::access, &AccessStub::FencedTxn, request));
+Outcome<pb::TxnResponse> Client::fenced_txn(const v1::FencedTxnRequest& request) {
+  return state_->anywhere<pb::TxnResponse>(Repeat::freely, request);
 }
 
-Outcome<aspen::v1::StandbyStatus> Client::standby_status(Within within) {
-  return state_->anywhere({Repeat::freely, within}, unary(&Server::standby, &StandbyStub::GetRole));
+Outcome<v1::StandbyStatus> Client::standby_status(Within within) {
+  return state_->anywhere<v1::StandbyStatus>({Repeat::freely, within}, v1::GetRoleRequest());
 }
 
-Outcome<aspen::v1::StandbyStatus> Client::demote(const aspen::v1::DemoteRequest& request,
-                                                 Within within) {
-  return state_->anywhere({Repeat::freely, within},
-                          unary(&Server::standby, &StandbyStub::Demote, request));
+Outcome<v1::StandbyStatus> Client::demote(const v1::DemoteRequest& request, Within within) {
+  return state_->anywhere<v1::StandbyStatus>({Repeat::freely, within}, request);
 }
 
-Outcome<aspen::v1::StandbyStatus> Client::promote_standby(const aspen::v1::PromoteRequest& request,
-                                                          Within within) {
-  return state_->anywhere({Repeat::freely, within},
-                          unary(&Server::standby, &StandbyStub::Promote, request));
+Outcome<v1::StandbyStatus> Client::promote_standby(const v1::PromoteRequest& request,
+                                                   Within within) {
+  return state_->anywhere<v1::StandbyStatus>({Repeat::freely, within}, request);
 }
 
-Outcome<aspen::v1::StandbyStatus> Client::follow(const aspen::v1::FollowRequest& request) {
-  return state_->anywhere(Repeat::freely, unary(&Server::standby, &StandbyStub::Follow, request));
+Outcome<v1::StandbyStatus> Client::follow(const v1::FollowRequest& request) {
+  return state_->anywhere<v1::StandbyStatus>(Repeat::freely, request);
 }
 
-Outcome<aspen::v1::PullResponse> Client::pull(const aspen::v1::PullRequest& request) {
-  return state_->anywhere(Repeat::freely, unary(&Server::standby, &StandbyStub::Pull, request));
+Outcome<v1::PullResponse> Client::pull(const v1::PullRequest& request) {
+  return state_->anywhere<v1::PullResponse>(Repeat::freely, request);
 }
 
-Outcome<aspen::v1::ReplayResponse> Client::replay(const aspen::v1::ReplayRequest& request) {
-  return state_->anywhere(Repeat::freely, unary(&Server::standby, &StandbyStub::Replay, request));
+Outcome<v1::ReplayResponse> Client::replay(const v1::ReplayRequest& request) {
+  return state_->anywhere<v1::ReplayResponse>(Repeat::freely, request);
 }
 
-Outcome<aspen::v1::UsageResponse> Client::usage(std::size_t endpoint) {
-  return state_->at(endpoint, Repeat::freely, unary(&Server::access, &AccessStub::Usage));
+Outcome<v1::UsageResponse> Client::usage(std::size_t endpoint) {
+  return state_->at<v1::UsageResponse>(endpoint, Repeat::freely, v1::UsageRequest());
 }
 
-Outcome<aspen::v1::StateResponse> Client::any_state() {
-  std::optional<aspen::v1::StateResponse> fallback;
-  auto outcome = state_->anywhere<aspen::v1::StateResponse>(
-      Repeat::freely, [&fallback](Server& endpoint, auto& context, auto& response) {
-        const ::grpc::Status status = endpoint.cluster->State(&context, {}, &response);
-        if (!status.ok() || response.has_leader()) return status;
-        // Who knows of no leader, as a removed member, knows an old membership, or none.
-        if (!fallback || fallback->members_size() == 0) fallback = response;
-        return ::grpc::Status(::grpc::StatusCode::UNAVAILABLE, "the node has no leader");
-      });
-  if (!outcome && fallback) return *fallback;
-  return outcome;
+Outcome<v1::StateResponse> Client::any_state() {
+  std::optional<v1::StateResponse> fallback;
+  const v1::StateRequest request;
+  v1::StateResponse response;
+  const auto send = [&](Server& to, ::grpc::ClientContext& context) {
+    ::grpc::Status status = call_unary(to, context, request, response);
+    if (!status.ok() || response.has_leader()) return status;
+    // Who knows of no leader, as a removed member, knows an old membership, or none.
+    if (!fallback || fallback->members_size() == 0) fallback = response;
+    return ::grpc::Status(::grpc::StatusCode::UNAVAILABLE, "the node has no leader");
+  };
+  const Outcome<void> sent = state_->send_anywhere(Repeat::freely, {request, response, send});
+  if (!sent && fallback) return *fallback;
+  return sent.map([&] { return response; });
 }
 
-Outcome<aspen::v1::AddLearnerResponse> Client::add_learner(
-    const aspen::v1::AddLearnerRequest& request, Within within) {
-  return state_->anywhere({Repeat::if_not_applied, within},
-                          unary(&Server::cluster, &ClusterStub::AddLearner, request));
+Outcome<v1::AddLearnerResponse> Client::add_learner(const v1::AddLearnerRequest& request,
+                                                    Within within) {
+  return state_->anywhere<v1::AddLearnerResponse>({Repeat::if_not_applied, within}, request);
 }
 
-Outcome<aspen::v1::ChangeMembershipResponse> Client::change_membership(
-    const aspen::v1::ChangeMembershipRequest& request, Within within) {
-  return state_->anywhere({Repeat::if_not_applied, within},
-                          unary(&Server::cluster, &ClusterStub::ChangeMembership, request));
+Outcome<v1::ChangeMembershipResponse> Client::change_membership(
+    const v1::ChangeMembershipRequest& request, Within within) {
+  return state_->anywhere<v1::ChangeMembershipResponse>({Repeat::if_not_applied, within}, request);
 }
 
-Outcome<aspen::v1::RemoveNodeResponse> Client::remove_node(
-    const aspen::v1::RemoveNodeRequest& request, Within within) {
-  return state_->anywhere({Repeat::if_not_applied, within},
-                          unary(&Server::cluster, &ClusterStub::RemoveNode, request));
+Outcome<v1::RemoveNodeResponse> Client::remove_node(const v1::RemoveNodeRequest& request,
+                                                    Within within) {
+  return state_->anywhere<v1::RemoveNodeResponse>({Repeat::if_not_applied, within}, request);
 }
 
-Outcome<etcdserverpb::MemberPromoteResponse> Client::promote(std::uint64_t node_id) {
-  etcdserverpb::MemberPromoteRequest request;
+Outcome<pb::MemberPromoteResponse> Client::promote(std::uint64_t node_id) {
+  pb::MemberPromoteRequest request;
   request.set_id(node_id);
-  return state_->anywhere(Repeat::if_not_applied,
-                          unary(&Server::etcd_cluster, &EtcdClusterStub::MemberPromote, request));
+  return state_->anywhere<pb::MemberPromoteResponse>(Repeat::if_not_applied, request);
 }
 
-Outcome<aspen::v1::TransferLeadershipResponse> Client::transfer_leadership(std::uint64_t node_id,
-                                                                           Within within) {
-  aspen::v1::TransferLeadershipRequest request;
+Outcome<v1::TransferLeadershipResponse> Client::transfer_leadership(std::uint64_t node_id,
+                                                                    Within within) {
+  v1::TransferLeadershipRequest request;
   request.set_node_id(node_id);
-  return state_->anywhere({Repeat::if_not_applied, within},
-                          unary(&Server::cluster, &ClusterStub::TransferLeadership, request));
+  return state_->anywhere<v1::TransferLeadershipResponse>({Repeat::if_not_applied, within},
+                                                          request);
 }
 
-Outcome<aspen::v1::DrainResponse> Client::drain(std::size_t endpoint) {
-  return state_->at(endpoint, Repeat::if_not_applied, unary(&Server::cluster, &ClusterStub::Drain));
+Outcome<v1::DrainResponse> Client::drain(std::size_t endpoint) {
+  return state_->at<v1::DrainResponse>(endpoint, Repeat::if_not_applied, v1::DrainRequest());
 }
 
-Outcome<aspen::v1::TreeResponse> Client::actors(std::size_t endpoint) {
-  return state_->at(endpoint, Repeat::freely, unary(&Server::actors, &ActorsStub::Tree));
+Outcome<v1::TreeResponse> Client::actors(std::size_t endpoint) {
+  return state_->at<v1::TreeResponse>(endpoint, Repeat::freely, v1::TreeRequest());
 }
 
-Outcome<aspen::v1::TopResponse> Client::busiest_actors(std::size_t endpoint,
-                                                       const aspen::v1::TopRequest& request) {
+Outcome<v1::TopResponse> Client::busiest_actors(std::size_t endpoint,
+                                                const v1::TopRequest& request) {
   const Duration within =
       state_->servers->timeout + std::chrono::milliseconds(request.interval_milliseconds());
-  return state_->at(endpoint, {Repeat::freely, within},
-                    unary(&Server::actors, &ActorsStub::Top, request));
+  return state_->at<v1::TopResponse>(endpoint, {Repeat::freely, within}, request);
 }
 
-Outcome<aspen::v1::InspectResponse> Client::inspect_actor(
-    std::size_t endpoint, const aspen::v1::InspectRequest& request) {
-  return state_->at(endpoint, Repeat::freely,
-                    unary(&Server::actors, &ActorsStub::Inspect, request));
+Outcome<v1::InspectResponse> Client::inspect_actor(std::size_t endpoint,
+                                                   const v1::InspectRequest& request) {
+  return state_->at<v1::InspectResponse>(endpoint, Repeat::freely, request);
 }
 
-Outcome<aspen::v1::KillResponse> Client::kill_actor(std::size_t endpoint,
-                                                    const aspen::v1::KillRequest& request) {
-  return state_->at(endpoint, Repeat::if_not_applied,
-                    unary(&Server::actors, &ActorsStub::Kill, request));
+Outcome<v1::KillResponse> Client::kill_actor(std::size_t endpoint, const v1::KillRequest& request) {
+  return state_->at<v1::KillResponse>(endpoint, Repeat::if_not_applied, request);
 }
 
-Outcome<aspen::v1::InitResponse> Client::init(std::size_t endpoint,
-                                              const aspen::v1::InitRequest& request,
-                                              Within within) {
-  return state_->at(endpoint, {Repeat::if_not_applied, within},
-                    unary(&Server::cluster, &ClusterStub::Init, request));
+Outcome<v1::InitResponse> Client::init(std::size_t endpoint, const v1::InitRequest& request,
+                                       Within within) {
+  return state_->at<v1::InitResponse>(endpoint, {Repeat::if_not_applied, within}, request);
 }
 
-Outcome<aspen::v1::StateResponse> Client::state(std::size_t endpoint, Within within) {
-  return state_->at(endpoint, {Repeat::freely, within},
-                    unary(&Server::cluster, &ClusterStub::State));
+Outcome<v1::StateResponse> Client::state(std::size_t endpoint, Within within) {
+  return state_->at<v1::StateResponse>(endpoint, {Repeat::freely, within}, v1::StateRequest());
 }
 
-Outcome<aspen::v1::MetricsResponse> Client::metrics(std::size_t endpoint, Within within) {
-  return state_->at(endpoint, {Repeat::freely, within},
-                    unary(&Server::cluster, &ClusterStub::Metrics));
+Outcome<v1::MetricsResponse> Client::metrics(std::size_t endpoint, Within within) {
+  return state_->at<v1::MetricsResponse>(endpoint, {Repeat::freely, within}, v1::MetricsRequest());
 }
 
-Outcome<etcdserverpb::StatusResponse> Client::status(std::size_t endpoint) {
-  return state_->at(endpoint, Repeat::freely,
-                    unary(&Server::maintenance, &MaintenanceStub::Status));
+Outcome<pb::StatusResponse> Client::status(std::size_t endpoint) {
+  return state_->at<pb::StatusResponse>(endpoint, Repeat::freely, pb::StatusRequest());
 }
 
-Outcome<etcdserverpb::SnapshotResponse> Client::snapshot(std::size_t endpoint,
-                                                         const TakePiece& take) {
+Outcome<pb::SnapshotResponse> Client::snapshot(std::size_t endpoint, const TakePiece& take) {
   if (Transport* other = servers().transport) return other->snapshot(endpoints()[endpoint], take);
-  return state_->at<etcdserverpb::SnapshotResponse>(
-      endpoint, Repeat::freely, [&take](Server& to, auto& context, auto& response) {
-        constexpr auto patience = std::chrono::hours(24);
-        context.set_deadline(std::chrono::system_clock::now() + patience);
-        etcdserverpb::SnapshotRequest request;
-        const bool parsed = request.ParseFromString(std::string(wire::aspen_snapshot_request));
-        ASPEN_ASSERT(parsed);
-        const auto pieces = to.maintenance->Snapshot(&context, request);
-        while (pieces->Read(&response)) {
-          if (!take(response.blob(), response.remaining_bytes())) context.TryCancel();
-        }
-        return pieces->Finish();
-      });
+  pb::SnapshotRequest request;
+  const bool parsed = request.ParseFromString(std::string(wire::aspen_snapshot_request));
+  ASPEN_ASSERT(parsed);
+  pb::SnapshotResponse response;
+  const auto send = [&](Server& to, ::grpc::ClientContext& context) {
+    constexpr auto patience = std::chrono::hours(24);
+    context.set_deadline(std::chrono::system_clock::now() + patience);
+    const auto pieces = pb::Maintenance::Stub(to.channel).Snapshot(&context, request);
+    while (pieces->Read(&response)) {
+      if (!take(response.blob(), response.remaining_bytes())) context.TryCancel();
+    }
+    return pieces->Finish();
+  };
+  const MethodCall call{request, response, send};
+  return state_->send_to(endpoint, Repeat::freely, call).map([&] { return response; });
 }
 
 const std::vector<std::string>& Client::endpoints() const noexcept {

@@ -10,14 +10,11 @@ namespace aspen::client {
 namespace {
 
 // These calls change nothing, so no outcome is unknown.
-template <class Response>
-Outcome<Response> call_diagnostics(Client& client, std::size_t endpoint,
-                                   const Invoke<Response>& invoke) {
+Outcome<void> call_diagnostics(Client& client, std::size_t endpoint, const MethodCall& call) {
   Servers& servers = client.servers();
-  Response response;
-  auto outcome = attempt(servers, endpoint, std::chrono::system_clock::now() + servers.timeout,
-                         {invoke, response});
-  if (outcome) return response;
+  auto outcome =
+      attempt(servers, endpoint, std::chrono::system_clock::now() + servers.timeout, call);
+  if (outcome) return {};
   Failure& failure = outcome.error();
   if (failure.conclusion == Conclusion::unknown) failure.conclusion = Conclusion::refused;
   return tl::unexpected(failure);
@@ -28,35 +25,33 @@ Outcome<Response> call_diagnostics(Client& client, std::size_t endpoint,
 Outcome<v1::ActivityResponse> activity(Client& client, std::size_t endpoint, Duration window) {
   v1::ActivityRequest request;
   request.set_window_seconds(static_cast<std::uint32_t>(window / std::chrono::seconds(1)));
-  return call_diagnostics<v1::ActivityResponse>(
-      client, endpoint, [&request](Server& to, auto& context, auto& response) {
-        return v1::Diagnostics::Stub(to.channel).Activity(&context, request, &response);
-      });
+  v1::ActivityResponse response;
+  return call_diagnostics(client, endpoint, {request, response}).map([&] { return response; });
 }
 
 Outcome<v1::DescribeResponse> describe(Client& client, std::size_t endpoint, Duration window) {
   v1::DescribeRequest request;
   request.set_window_seconds(static_cast<std::uint32_t>(window / std::chrono::seconds(1)));
-  return call_diagnostics<v1::DescribeResponse>(
-      client, endpoint, [&](Server& to, auto& context, auto& response) {
-        return v1::Diagnostics::Stub(to.channel).Describe(&context, request, &response);
-      });
+  v1::DescribeResponse response;
+  return call_diagnostics(client, endpoint, {request, response}).map([&] { return response; });
 }
 
 Outcome<v1::KeyUsageResponse> key_usage(
     Client& client, std::size_t endpoint, const v1::KeyUsageRequest& request,
     const std::function<void(const v1::SpaceUsage&)>& progress) {
-  return call_diagnostics<v1::KeyUsageResponse>(
-      client, endpoint, [&](Server& to, auto& context, auto& response) {
-        context.set_deadline(SystemTime::max());
-        v1::Diagnostics::Stub stub(to.channel);
-        const auto stream = stub.KeyUsage(&context, request);
-        for (v1::KeyUsageResponse next; stream->Read(&next);) {
-          progress(next.total());
-          response = next;
-        }
-        return stream->Finish();
-      });
+  v1::KeyUsageResponse response;
+  const auto send = [&](Server& to, ::grpc::ClientContext& context) {
+    context.set_deadline(SystemTime::max());
+    const auto stream = v1::Diagnostics::Stub(to.channel).KeyUsage(&context, request);
+    for (v1::KeyUsageResponse next; stream->Read(&next);) {
+      progress(next.total());
+      response = next;
+    }
+    return stream->Finish();
+  };
+  return call_diagnostics(client, endpoint, {request, response, send}).map([&] {
+    return response;
+  });
 }
 
 }  // namespace aspen::client

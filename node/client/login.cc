@@ -30,7 +30,7 @@ Outcome<std::string> Login::token(Server& server, SystemTime by) {
   etcdserverpb::AuthenticateResponse response;
   ::grpc::ClientContext context;
   context.set_deadline(by);
-  const ::grpc::Status status = server.auth->Authenticate(&context, request, &response);
+  const ::grpc::Status status = call_unary(server, context, request, response);
   if (status.ok()) return token_.emplace(response.token());
   Failure failure = failure_of(server, context, status);
   if (failure.reason == Reason::auth_disabled) return token_.emplace();

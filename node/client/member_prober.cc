@@ -9,6 +9,8 @@
 #include <thread>
 #include <utility>
 
+#include "aspen/v1/cluster.grpc.pb.h"
+#include "etcd/rpc.grpc.pb.h"
 #include "node/client/server.h"
 #include "node/port/thread_name.h"
 
@@ -36,11 +38,16 @@ class Probe {
         calls_ < 3 ? deadline_
                    : std::min(deadline_, std::chrono::system_clock::now() + auth_status_wait));
     if (calls_ == 1) {
-      server_.cluster->AsyncState(&context, {}, &queue)->Finish(&found_.state, &status_, this);
+      v1::Cluster::Stub(server_.channel)
+          .AsyncState(&context, {}, &queue)
+          ->Finish(&found_.state, &status_, this);
     } else if (calls_ == 2) {
-      server_.cluster->AsyncMetrics(&context, {}, &queue)->Finish(&found_.metrics, &status_, this);
+      v1::Cluster::Stub(server_.channel)
+          .AsyncMetrics(&context, {}, &queue)
+          ->Finish(&found_.metrics, &status_, this);
     } else {
-      server_.auth->AsyncAuthStatus(&context, {}, &queue)
+      etcdserverpb::Auth::Stub(server_.channel)
+          .AsyncAuthStatus(&context, {}, &queue)
           ->Finish(&found_.auth.emplace(), &status_, this);
     }
     return true;

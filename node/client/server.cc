@@ -1,6 +1,9 @@
 #include "node/client/server.h"
 
 #include <grpcpp/create_channel.h>
+#include <grpcpp/impl/client_unary_call.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
+#include <grpcpp/impl/rpc_method.h>
 #include <grpcpp/security/credentials.h>
 
 #include <algorithm>
@@ -124,7 +127,7 @@ std::string why_not_connected(Server& server) {
     ::grpc::ClientContext context;
     context.set_deadline(std::chrono::system_clock::now() + connect_wait_max);
     aspen::v1::PingResponse response;
-    said = server.cluster->Ping(&context, {}, &response).error_message();
+    said = call_unary(server, context, aspen::v1::PingRequest(), response).error_message();
   }
   if (!server.proxy && said.find("certificate verify failed") != std::string::npos) {
     if (std::string why = net::tls::why_untrusted(server.name, server.ca_pem); !why.empty())
@@ -174,19 +177,6 @@ void add_tunnel(const HttpProxy& proxy, ::grpc::ChannelArguments& arguments) {
   return arguments;
 }
 
-void add_stubs(Server& server) {
-  server.kv = etcdserverpb::KV::NewStub(server.channel);
-  server.watch = etcdserverpb::Watch::NewStub(server.channel);
-  server.lease = etcdserverpb::Lease::NewStub(server.channel);
-  server.etcd_cluster = etcdserverpb::Cluster::NewStub(server.channel);
-  server.maintenance = etcdserverpb::Maintenance::NewStub(server.channel);
-  server.cluster = aspen::v1::Cluster::NewStub(server.channel);
-  server.actors = aspen::v1::Actors::NewStub(server.channel);
-  server.auth = etcdserverpb::Auth::NewStub(server.channel);
-  server.access = aspen::v1::Access::NewStub(server.channel);
-  server.standby = aspen::v1::Standby::NewStub(server.channel);
-}
-
 }  // namespace
 
 Outcome<std::unique_ptr<Servers>> open_servers(const Options& options) {
@@ -217,7 +207,6 @@ Outcome<std::unique_ptr<Servers>> open_servers(const Options& options) {
         server.proxy ? "dns:///" + server.proxy->address : parsed->target(),
         *security == Security::tls ? *tls : ::grpc::InsecureChannelCredentials(),
         channel_arguments(server.proxy));
-    add_stubs(server);
   }
   return servers;
 }
@@ -244,12 +233,33 @@ Failure failure_of(const Server& server, const ::grpc::ClientContext& context,
           reason.empty() ? reason_of_etcd_text(status.error_message()) : parse_reason(reason)};
 }
 
-Outcome<void> attempt(Servers& servers, std::size_t i, SystemTime deadline, BoundCall call) {
+std::string method_path(const Transport::Message& request) {
+  const auto* type = static_cast<const google::protobuf::Message&>(request).GetDescriptor();
+  for (int i = 0; i < type->file()->service_count(); ++i) {
+    const auto& service = *type->file()->service(i);
+    for (int j = 0; j < service.method_count(); ++j) {
+      if (service.method(j)->input_type() == type)
+        return "/" + service.full_name() + "/" + service.method(j)->name();
+    }
+  }
+  ASPEN_UNREACHABLE();
+}
+
+// This is what a generated stub does.
+::grpc::Status call_unary(const Server& server, ::grpc::ClientContext& context,
+                          const Transport::Message& request, Transport::Message& response) {
+  const std::string path = method_path(request);
+  const ::grpc::internal::RpcMethod method(path.c_str(), ::grpc::internal::RpcMethod::NORMAL_RPC);
+  return ::grpc::internal::BlockingUnaryCall(server.channel.get(), method, &context, request,
+                                             &response);
+}
+
+Outcome<void> attempt(Servers& servers, std::size_t i, SystemTime deadline,
+                      const MethodCall& call) {
   ASPEN_ASSERT(i < servers.all.size());
   Server& endpoint = servers.all[i];
   if (servers.transport != nullptr) {
-    ASPEN_ASSERT(call.request != nullptr);
-    return servers.transport->call(endpoint.name, *call.request, call.response, deadline);
+    return servers.transport->call(endpoint.name, call.request, call.response, deadline);
   }
   if (const auto failure = connect(endpoint, deadline)) return tl::unexpected(*failure);
   for (bool renewed = false;; renewed = true) {
@@ -259,7 +269,9 @@ Outcome<void> attempt(Servers& servers, std::size_t i, SystemTime deadline, Boun
     context.set_deadline(deadline);
     add_token(*token, context);
     call.response.Clear();
-    const ::grpc::Status status = call.send(endpoint, context, call.response);
+    const ::grpc::Status status = call.send
+                                      ? call.send(endpoint, context)
+                                      : call_unary(endpoint, context, call.request, call.response);
     if (status.ok()) return {};
     const Failure failure = failure_of(endpoint, context, status);
     if (renewed || !servers.login.renews_after(failure)) return tl::unexpected(failure);

@@ -1,5 +1,5 @@
-// One endpoint of a cluster as gRPC sees it: a connection with a stub of each service, and what the
-// failures of its calls mean to a caller. For this library alone.
+// One endpoint of a cluster as gRPC sees it: a connection, and what the failures of its calls mean
+// to a caller. For this library alone.
 //
 // Thread: any.
 #pragma once
@@ -16,11 +16,6 @@
 #include <string>
 #include <vector>
 
-#include "aspen/v1/access.grpc.pb.h"
-#include "aspen/v1/actors.grpc.pb.h"
-#include "aspen/v1/cluster.grpc.pb.h"
-#include "aspen/v1/standby.grpc.pb.h"
-#include "etcd/rpc.grpc.pb.h"
 #include "node/client/client.h"
 #include "node/client/connect_failure.h"
 #include "node/client/http_proxy.h"
@@ -37,16 +32,6 @@ struct Server {
   Shown shown = Shown::nothing;
   std::string ca_pem;
   std::shared_ptr<::grpc::Channel> channel;
-  std::unique_ptr<etcdserverpb::KV::Stub> kv;
-  std::unique_ptr<etcdserverpb::Watch::Stub> watch;
-  std::unique_ptr<etcdserverpb::Lease::Stub> lease;
-  std::unique_ptr<etcdserverpb::Cluster::Stub> etcd_cluster;
-  std::unique_ptr<etcdserverpb::Maintenance::Stub> maintenance;
-  std::unique_ptr<aspen::v1::Cluster::Stub> cluster;
-  std::unique_ptr<aspen::v1::Actors::Stub> actors;
-  std::unique_ptr<etcdserverpb::Auth::Stub> auth;
-  std::unique_ptr<aspen::v1::Access::Stub> access;
-  std::unique_ptr<aspen::v1::Standby::Stub> standby;
   // Started by the first failed connection attempt.
   std::unique_ptr<ReconnectPoller> poller = std::make_unique<ReconnectPoller>();
 };
@@ -72,37 +57,22 @@ struct Servers {
 [[nodiscard]] Failure failure_of(const Server& server, const ::grpc::ClientContext& context,
                                  const ::grpc::Status& status);
 
-// Makes one call. Its type does not name the response's, so the code around it is compiled once.
-using Send =
-    std::function<::grpc::Status(Server&, ::grpc::ClientContext&, google::protobuf::MessageLite&)>;
+// Calls the unary method that takes this type of request.
+[[nodiscard]] ::grpc::Status call_unary(const Server& server, ::grpc::ClientContext& context,
+                                        const Transport::Message& request,
+                                        Transport::Message& response);
 
-// A Send that needs a `Response`.
-template <class Response>
-struct Invoke {
-  template <class Call>
-  // NOLINTNEXTLINE(google-explicit-constructor)
-  Invoke(Call call, const Transport::Message* sent = nullptr)
-      : send([call](Server& to, ::grpc::ClientContext& context,
-                    google::protobuf::MessageLite& response) {
-          return call(to, context, static_cast<Response&>(response));
-        }),
-        request(sent) {}
-  Send send;
-  const Transport::Message* request;  // null: only gRPC can make the call
-};
+// Makes a call that is more than call_unary(), such as a stream.
+using Send = std::function<::grpc::Status(Server&, ::grpc::ClientContext&)>;
 
-// A call together with the message that receives its response.
-struct BoundCall {
-  template <class Response>
-  BoundCall(const Invoke<Response>& invoke, Response& into)
-      : send(invoke.send), request(invoke.request), response(into) {}
-  const Send& send;
-  const Transport::Message* request;
-  google::protobuf::MessageLite& response;
+struct MethodCall {
+  const Transport::Message& request;
+  Transport::Message& response;
+  Send send{};  // empty: call_unary()
 };
 
 // One attempt at one endpoint, which connects and logs in as needed.
 [[nodiscard]] Outcome<void> attempt(Servers& servers, std::size_t i, SystemTime deadline,
-                                    BoundCall call);
+                                    const MethodCall& call);
 
 }  // namespace aspen::client

@@ -48,4 +48,7 @@ class Transport {
   ~Transport() = default;
 };
 
+// Of the first method that takes this type of request, such as "/etcdserverpb.KV/Range".
+[[nodiscard]] std::string method_path(const Transport::Message& request);
+
 }  // namespace aspen::client

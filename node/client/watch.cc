@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "etcd/rpc.grpc.pb.h"
 #include "node/base/assert.h"
 #include "node/client/server.h"
 #include "node/client/timelines.h"
@@ -35,7 +36,8 @@ class Watch::Call final : public WatchStream {
       : server_(server) {
     add_token(token, context_);
     context_.AddMetadata("hasleader", "true");
-    stream_ = server.watch->AsyncWatch(&context_, &queue_, tag_of(Operation::open));
+    stream_ = etcdserverpb::Watch::Stub(server.channel)
+                  .AsyncWatch(&context_, &queue_, tag_of(Operation::open));
     finish_operation(Operation::open);
     etcdserverpb::WatchRequest request;
     *request.mutable_create_request() = range;
@@ -198,10 +200,7 @@ std::optional<Failure> Watch::start_at(std::size_t server, const std::stop_token
 // It leaves `cluster_` as it is for a foreign cluster, which take() refuses.
 std::optional<Failure> Watch::change_cluster(std::size_t server) {
   v1::StandbyStatus status;
-  const auto send = [](Server& to, auto& context, auto& response) {
-    return to.standby->GetRole(&context, {}, &response);
-  };
-  const Invoke<v1::StandbyStatus> ask(send, &v1::GetRoleRequest::default_instance());
+  const v1::GetRoleRequest ask;
   if (const auto asked = attempt(servers_, server, from_now(servers_.timeout), {ask, status});
       !asked)
     return may_pass(asked.error()) ? std::optional(asked.error()) : std::nullopt;
