@@ -4,3 +4,5 @@ target_compile_options(aspen_memory_kube PRIVATE ${ASPEN_WARNINGS})
 if(NOT ASPEN_SANITIZE)
   target_compile_options(aspen_memory_kube PRIVATE ${ASPEN_SMALL})
 endif()
+
+aspen_test(operator_control_test LABEL unit DEPS aspen_memory_kube)

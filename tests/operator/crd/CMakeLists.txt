@@ -4,6 +4,9 @@ target_compile_options(aspen_spec_samples PRIVATE ${ASPEN_WARNINGS} -O1)
 target_compile_definitions(aspen_spec_samples PUBLIC
   ASPEN_CRD="${CMAKE_SOURCE_DIR}/charts/aspen/files/aspenclusters.yaml")
 
+aspen_test(crd_schema_test LABEL unit DEPS aspen_spec_samples
+           DEFINITIONS ASPEN_PROJECT_VERSION="${PROJECT_VERSION}")
+
 aspen_python_test(pod_permission_test LABEL unit)
 aspen_python_test(crd_test LABEL kube SCRIPT crd_test.py ${PROJECT_VERSION})
 aspen_python_test(policy_test LABEL kube)

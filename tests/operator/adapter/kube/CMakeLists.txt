@@ -3,7 +3,7 @@ target_include_directories(aspen_loopback_server PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(aspen_loopback_server PUBLIC aspen_base PRIVATE OpenSSL::SSL
                       Threads::Threads)
 target_compile_options(aspen_loopback_server PRIVATE ${ASPEN_WARNINGS})
-aspen_test(operator_kube_test LABEL contract
+aspen_test(operator_kube_test ALONE LABEL contract
            SOURCES cluster_access_test.cc cpprest_transport_test.cc
            DEPS aspen_operator_kube aspen_loopback_server aspen_test_certificates)
 

@@ -1,0 +1,1 @@
+aspen_test(operator_nodes_test LABEL unit DEPS aspen_operator_nodes aspen_operator_x509)

@@ -1,0 +1,1 @@
+aspen_test(operator_zoneinfo_test LABEL unit DEPS aspen_operator_zoneinfo)

@@ -1,0 +1,1 @@
+aspen_test(operator_kube_client_test LABEL unit DEPS aspen_kube_client)
