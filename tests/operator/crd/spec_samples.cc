@@ -33,6 +33,9 @@ Json sample_of(const Json& schema, const std::string& name, bool second) {
       {"quotaBytes", {"1GiB", "2GiB"}},
       {"segmentBytes", {"32MiB", "128MiB"}},
       {"snapshotRate", {"32MiB", "128MiB"}},
+      {"cidr", {"10.0.0.0/8", "10.0.0.0/9"}},
+      {"except", {"10.1.0.0/16", "10.2.0.0/16"}},
+      {"loadBalancerSourceRanges", {"10.1.0.0/16", "10.2.0.0/16"}},
       {"until", {"2031-04-01T12:30:00Z", "2031-04-02T12:30:00Z"}},
       {"clusterId", {"00000000000000a1", "00000000000000a2"}}};
   if (schema.contains("properties")) {
