@@ -365,8 +365,8 @@ TEST(Timestamp, DropsFractions) {
   EXPECT_EQ(from_timestamp("2024-02-29T00:00:00.5Z"), 1'709'164'800);
 }
 
-TEST(Timestamp, OfALeapSecondStaysInItsYear) {
-  EXPECT_EQ(to_timestamp(from_timestamp("9999-12-31T23:59:60Z").value()), "9999-12-31T23:59:59Z");
+TEST(Timestamp, OfALeapSecondNeverHasAYearOfFiveDigits) {
+  EXPECT_EQ(from_timestamp("9999-12-31T23:59:60Z"), std::nullopt);
 }
 
 TEST(Timestamp, OfARestoreIsNormalizedToUtc) {
