@@ -49,7 +49,7 @@ struct ReportedPeer {
 
 // What the TLS of a port uses for new connections.
 struct PortCertificates {
-  std::uint64_t certificate = 0;  // checksum of the file; 0: none, or the node does not tell
+  std::uint64_t certificate = 0;  // checksum of the file; 0: none
   std::uint64_t authorities = 0;  // of the bundle
   std::uint64_t in_use_seconds = 0;
   friend bool operator==(const PortCertificates&, const PortCertificates&) = default;

@@ -124,9 +124,6 @@ inline constexpr int certificate_warn_seconds = 14 * 86'400;  // left; renewed a
 inline constexpr int certificate_warn_part = 6;
 // A certificate that came into use is shown to new connections a moment later.
 inline constexpr int in_use_seconds_min = 5;
-// Kubelets hand a changed Secret over within two minutes: after so long this is taken for done
-// where a node is of a version that does not tell.
-inline constexpr int handed_over_seconds = 600;
 inline constexpr std::uint64_t lag_max = 1000;  // entries behind the commit index: caught up
 
 }  // namespace aspen::plan

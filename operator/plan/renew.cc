@@ -33,7 +33,6 @@ bool uses(const api::PortCertificates& port, const Authority& authority) {
 
 // Who keeps the exchange from going on, for people; empty: nobody.
 std::string awaited(const View& view, const Authority& authority) {
-  const std::int64_t lasted = view.facts().now - authority.since;
   for (int ordinal = 0; ordinal < view.spec().replicas; ++ordinal) {
     const std::string name = pod_name(view.cluster(), ordinal);
     const api::NodeReport* const report = view.report(ordinal);
@@ -42,11 +41,8 @@ std::string awaited(const View& view, const Authority& authority) {
       return name + " is not responding";
     }
     ASPEN_ASSERT(view.pod(ordinal) != nullptr);
-    const bool tells = report->client_port.certificate != 0;
-    const bool done =
-        tells ? uses(report->client_port, authority) && uses(report->peer_port, authority)
-              : lasted >= handed_over_seconds;
-    if (!done) return name + " has not loaded its new certificates yet";
+    if (!uses(report->client_port, authority) || !uses(report->peer_port, authority))
+      return name + " has not loaded its new certificates yet";
   }
   return {};
 }

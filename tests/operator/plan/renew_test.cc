@@ -157,16 +157,6 @@ TEST(Renew, WaitsForLearnersToo) {
   EXPECT_EQ(next(sample), announced);
 }
 
-// Kubelets hand files over within a time that is known, if not when.
-TEST(Renew, ANodeThatDoesNotTellIsGivenItsTime) {
-  Sample sample = at(announced, handed_over_seconds);
-  sample.facts.client_grace = 0;
-  sample.facts.reports[1].client_port = sample.facts.reports[1].peer_port = {};
-  EXPECT_EQ(next(sample), signing);
-  ++sample.facts.authority->since;
-  EXPECT_EQ(next(sample), announced);
-}
-
 TEST(Renew, WaitsWhileAnythingElseIsUnderWay) {
   const auto waits = [](const auto& change) {
     Sample sample = at(announced, grace);
