@@ -359,12 +359,8 @@ TEST_F(BackupsTest, ARecoveredClusterAsksForTheTakeoverAndKeepsItsWindow) {
 class RestoreTest : public testing::Test {
  protected:
   RestoreTest() {
-    facts_.cluster.name = "c";
     facts_.cluster.space = "blue";
-    facts_.cluster.uid = "u";
     facts_.cluster.spec.restore = api::RestoreWish{{{}, "volume", ""}, ""};
-    facts_.now = sample_now;
-    facts_.fresh_cluster_id = 5;
   }
   void set_claim(const std::string& restore) {
     Claim claim;
@@ -372,7 +368,7 @@ class RestoreTest : public testing::Test {
     claim.restore = restore;
     facts_.claims[0] = claim;
   }
-  Facts facts_;
+  Facts facts_ = Sample::asked_for(3).facts;
 };
 
 TEST_F(RestoreTest, NothingIsMadeBeforeTheDataIsThere) {

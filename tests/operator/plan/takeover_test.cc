@@ -13,14 +13,10 @@ namespace {
 class TakeoverTest : public testing::Test {
  protected:
   TakeoverTest() {
-    facts_.cluster.name = "c";
     facts_.cluster.space = "blue";
-    facts_.cluster.uid = "u";
-    facts_.now = sample_now;
-    facts_.fresh_cluster_id = 5;
     facts_.cluster.spec.etcd = api::TakeoverWish{{"https://etcd:2379"}, "etcd-client"};
   }
-  Facts facts_;
+  Facts facts_ = Sample::asked_for(3).facts;
 };
 
 TEST_F(TakeoverTest, NothingIsMadeBeforeItIsWrittenDown) {
@@ -88,16 +84,13 @@ TEST(ReleasedImage, GetsNoInitUntilEveryPodHasANewerOne) {
   EXPECT_TRUE(begins_read_only(sample.facts));
 }
 
-TEST(ReleasedImage, AnInitThatHasBegunIsFinished) {
-  Sample sample = on_released_image();
-  sample.facts.reports[1].cluster_id = sample_cluster_id;
-  EXPECT_NE(as<InitCluster>(sample.decide()), nullptr);
-}
-
-TEST(ReleasedImage, IsInitializedOnceTheMigrationIsGivenUp) {
-  Sample sample = on_released_image();
-  sample.facts.cluster.takeover.phase = api::TakeoverPhase::stopped;
-  EXPECT_NE(as<InitCluster>(sample.decide()), nullptr);
+TEST(ReleasedImage, IsInitializedIfThatHasBegunOrTheMigrationIsGivenUp) {
+  Sample begun = on_released_image();
+  Sample given_up = begun;
+  begun.facts.reports[1].cluster_id = sample_cluster_id;
+  given_up.facts.cluster.takeover.phase = api::TakeoverPhase::stopped;
+  EXPECT_NE(as<InitCluster>(begun.decide()), nullptr);
+  EXPECT_NE(as<InitCluster>(given_up.decide()), nullptr);
 }
 
 // A pod that waits for its word for ever, or ends without it, would lose writes.
