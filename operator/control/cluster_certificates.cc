@@ -12,20 +12,6 @@
 
 namespace aspen::control {
 
-namespace {
-
-// The end of the self-signed certificate that clients trust. Earlier releases let it end with the
-// issuer's signature; such a certificate is replaced, under the same key.
-std::int64_t trusted_until(CertificateAuthority& authority, const SecretContent& ca) {
-  std::string own = ca.pair.certificate;
-  const std::string shown = authority.shown_with(own);
-  if (own.ends_with(shown)) own.resize(own.size() - shown.size());
-  const auto facts = authority.inspect(own);
-  return facts ? facts->not_after : 0;
-}
-
-}  // namespace
-
 // Over the version that was seen: somebody may put a CA of his own in place at this moment.
 StepResult<> ClusterCertificates::write(Json secret, const Object& present) {
   if (present == nullptr) {
@@ -187,9 +173,7 @@ std::optional<plan::Authority> ClusterCertificates::authority() const {
   const SecretContent* const last = issuer_.issued();
   authority.issued = !signed_by_issuer.empty();
   authority.newer =
-      last != nullptr &&
-      (ports_.authority.shown_with(last->pair.certificate) != signed_by_issuer ||
-       trusted_until(ports_.authority, *last) > trusted_until(ports_.authority, *content));
+      last != nullptr && ports_.authority.shown_with(last->pair.certificate) != signed_by_issuer;
   authority.certificate = checksum64(nodes->pair.certificate);
   authority.authorities = checksum64(nodes->authorities);
   authority.uid = text_field(*secret, {"metadata", "uid"});

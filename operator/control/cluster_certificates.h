@@ -60,6 +60,11 @@ class ClusterCertificates {
   // How far the exchange of the CA has come. Nothing: plaintext, or a Secret was written just now.
   [[nodiscard]] std::optional<plan::Authority> authority() const;
 
+  // What the Secret holds, if it is the cluster's.
+  [[nodiscard]] std::optional<SecretContent> known(SecretKind kind) const;
+  // The CA that the issuer signed last; null if there is none.
+  [[nodiscard]] const SecretContent* issued() const { return issuer_.issued(); }
+
   // Whether issue() has brought all Secrets up to date.
   [[nodiscard]] bool current() const noexcept { return clients_.has_value(); }
 
@@ -67,7 +72,6 @@ class ClusterCertificates {
   // Gives what the Secret holds after that. `ca`: of a leaf, who signs it.
   [[nodiscard]] StepResult<SecretContent> issue_one(SecretKind kind, const SecretContent* ca);
   [[nodiscard]] StepResult<> write(Json secret, const Object& present);
-  [[nodiscard]] std::optional<SecretContent> known(SecretKind kind) const;
   [[nodiscard]] bool in_use() const { return cluster_.spec.tls != api::TlsMode::disabled; }
 
   Ports ports_;

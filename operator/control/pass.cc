@@ -75,6 +75,7 @@ ReconcileResult Pass::run() {
   facts_.certificate = certificates_.first_to_end();
   // A CA rotation must not go on with certificates of its previous stage.
   if (certificates_.current()) facts_.authority = certificates_.authority();
+  if (facts_.authority && adoption_.renews_ca) facts_.authority->newer = true;
   if (!observer.ask_nodes(context_.record.reports, context_.reports, certificates_.credentials()))
     return ReconcileResult::suspend();
   follow_auth_version();
@@ -115,12 +116,14 @@ StepResult<> Pass::write_objects() {
     done = settle(certificates_.issue(), end) && done;
     done = settle(record_limited_certificates(api_, facts_), end) && done;
   }
+  adoption_ = adopt_old_objects({api_, ports_.authority, certificates_, context_.defaults}, facts_);
   if (plan::writes_volumes(facts_) && settle(grow_claims(api_, events_, facts_), end))
     follow_volumes(api_, facts_, context_.record.probe);
   done = settle(certificates_.write_crl(), end) && done;  // a paused cluster withdraws access, too
   plan::prepare_replicas(facts_);
-  const bool held = !plan::writes_workload(facts_);
-  done = settle(held ? workload_.reset_eviction_policy() : workload_.write(), end) && done;
+  const StepResult<> workload = plan::writes_workload(facts_) ? workload_.write(adoption_.design)
+                                                              : workload_.reset_eviction_policy();
+  done = settle(workload, end) && done;
   if (done) context_.record.children.forget();
   return end;
 }

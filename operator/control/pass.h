@@ -7,6 +7,7 @@
 #include <stop_token>
 #include <string>
 
+#include "operator/control/adoption.h"
 #include "operator/control/child_writer.h"
 #include "operator/control/cluster_api.h"
 #include "operator/control/cluster_certificates.h"
@@ -61,6 +62,7 @@ class Pass {
   ChildWriter children_;
   ClusterCertificates certificates_;
   WorkloadWriter workload_;
+  Adoption adoption_;
 };
 
 }  // namespace aspen::control

@@ -91,14 +91,14 @@ StepResult<> WorkloadWriter::adopt_stateful_set() {
   return Obstacle::outdated();
 }
 
-StepResult<> WorkloadWriter::write() {
-  if (StepResult<> adopted = adopt_stateful_set(); !adopted) return required(adopted);
+StepResult<> WorkloadWriter::write(const std::optional<plan::PodDesign>& adopted) {
+  if (StepResult<> owned = adopt_stateful_set(); !owned) return required(owned);
   if (StepResult<> found = find_released_pods(); !found) return found;
   const api::Cluster& cluster = facts_.cluster;
   // A budget stays until the pods are gone whose votes it protects.
   const int replicas = plan::present_replicas(facts_);
   const int pods = std::max(cluster.spec.replicas, replicas);
-  design_pods();
+  design_pods(adopted);
   StepResult<> all = check_design(replicas);
   for (plan::Child& child : plan::children_of(cluster, design_, pods)) {
     const StepResult<> done = child.plural == resources::disruption_budgets.plural
@@ -190,7 +190,7 @@ StepResult<> WorkloadWriter::find_released_pods() {
   return {};
 }
 
-void WorkloadWriter::design_pods() {
+void WorkloadWriter::design_pods(const std::optional<plan::PodDesign>& adopted) {
   const api::Cluster& cluster = facts_.cluster;
   const Object live = ports_.api.seen(resources::stateful_sets, cluster.name);
   plan::Present present;
@@ -200,6 +200,7 @@ void WorkloadWriter::design_pods() {
   if (present.stateful_set == nullptr && ports_.record.cluster_uid == cluster.uid)
     remembered = plan::parse_design(ports_.record.design);
   if (remembered) present.remembered = &*remembered;
+  if (adopted && present.stateful_set != nullptr) present.remembered = &*adopted;
   if (plan::drops_design(facts_)) present = {};
   const Object crl = ports_.api.seen(resources::secrets, plan::crl_secret_name(cluster.name));
   present.has_revocations = !read_index({}, crl.get()).revoked().empty();

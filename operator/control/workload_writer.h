@@ -36,7 +36,8 @@ class WorkloadWriter {
   WorkloadWriter(const Ports& ports, plan::Facts& facts) : ports_(ports), facts_(facts) {}
 
   // All of it, as the specification says. `outdated` also where a StatefulSet is exchanged.
-  [[nodiscard]] StepResult<> write();
+  // `adopted`: the design of a StatefulSet that records none.
+  [[nodiscard]] StepResult<> write(const std::optional<plan::PodDesign>& adopted = {});
   // For a cluster that is not reconciled: evicting unready members may become unsafe at any time.
   [[nodiscard]] StepResult<> reset_eviction_policy();
   // Precondition: write() succeeded or was `refused`, so that it is known how pods are made.
@@ -46,7 +47,7 @@ class WorkloadWriter {
   // `outdated` after an adoption: the next pass observes the StatefulSet and its pods.
   [[nodiscard]] StepResult<> adopt_stateful_set();
   [[nodiscard]] StepResult<> find_released_pods();
-  void design_pods();
+  void design_pods(const std::optional<plan::PodDesign>& adopted);
   // Goes back to the design that the StatefulSet has or had. Returns whether that is another one.
   bool keep_design();
   // Calls it if a new configuration or StatefulSet needs a template that would be refused.

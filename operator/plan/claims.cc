@@ -138,10 +138,11 @@ std::string deletion_advice(const api::Spec& spec, const std::string& claims) {
 }
 
 AutoGrowth plan_auto_growth(Facts& facts, std::map<int, std::string>& capacities) {
+  if (facts.cluster.spec.paused) return {};
   const std::map<int, std::string> before = std::exchange(capacities, {});
   const std::string& limit = facts.cluster.spec.storage.grow_limit;
   AutoGrowth growth;
-  if (limit.empty() || facts.cluster.spec.paused) return growth;
+  if (limit.empty()) return growth;
   for (const auto& [ordinal, claim] : facts.claims) {
     const auto report = facts.reports.find(ordinal);
     if (!is_in_use(facts, ordinal) || !claim.measured || report == facts.reports.end()) continue;

@@ -32,20 +32,11 @@ std::string of_container(const Json* pod, const char* name) {
   return text != nullptr && text->is_string() ? text->get<std::string>() : std::string();
 }
 
-std::string image_in(const Json& pod) {
-  return of_container(&pod, "image");
-}
-
 // No schema checks an annotation: whoever may edit the StatefulSet may have written anything.
 std::optional<PodDesign> read_design(const Json* stateful_set) {
   const Json* const text = look(stateful_set, {"metadata", "annotations", design_annotation});
   if (text == nullptr || !text->is_string()) return std::nullopt;
   return parse_design(text->get_ref<const std::string&>());
-}
-
-std::optional<PodDesign> last_design(const Present& present) {
-  const bool between = present.stateful_set == nullptr && present.remembered != nullptr;
-  return between ? *present.remembered : read_design(present.stateful_set);
 }
 
 // Pods that end by themselves meanwhile must not begin with a release that the others do not
@@ -56,16 +47,9 @@ bool skips_release(const PodDesign& written, const api::Spec& spec) {
   return !release_between(version->get<std::string>(), spec.version).empty();
 }
 
-bool has_volume(const Json& pod, const char* name) {
-  const Json* const volumes = look(&pod, {"volumes"});
-  return volumes != nullptr && std::ranges::any_of(*volumes, [name](const Json& volume) {
-           const Json* const found = look(&volume, {"name"});
-           return found != nullptr && *found == name;
-         });
-}
-
 bool admits_revoked_clients(const Json& pod, const api::Spec& spec, const Present& present) {
-  return present.has_revocations && spec.tls == api::TlsMode::managed && !has_volume(pod, crl_volume);
+  return present.has_revocations && spec.tls == api::TlsMode::managed &&
+         !has_volume(pod, crl_volume);
 }
 
 // On the pods of a roll to quic-or-tcp: the transport that it leaves, and the generation that asked
@@ -121,55 +105,22 @@ PodDesign next_design(api::Cluster cluster, const Defaults& defaults, PodDesign 
   return design;
 }
 
-// The image's repository and the pull secrets may have been other ones than the operator's of now.
-Defaults defaults_in(const Json& pod, const api::Spec& spec, Defaults defaults) {
-  const std::string image = image_in(pod);
-  const std::size_t colon = image.rfind(':');
-  const std::string version = spec.version.empty() ? defaults.version : spec.version;
-  ASPEN_ASSERT(!version.empty());
-  if (colon != std::string::npos && colon > 0 && image.substr(colon + 1) == version) {
-    defaults.image_repository = image.substr(0, colon);
-  }
-  defaults.mounts_crl = has_volume(pod, crl_volume);
-  defaults.pull_secrets.clear();
-  const Json* const secrets = look(&pod, {"imagePullSecrets"});
-  for (const Json& secret : secrets == nullptr ? Json::array() : *secrets) {
-    const Json* const name = look(&secret, {"name"});
-    if (name != nullptr && name->is_string()) defaults.pull_secrets.push_back(*name);
-  }
-  ASPEN_ASSERT(!defaults.image_repository.empty());
-  return defaults;
-}
-
-// The first release gave its nodes a directory /tmp, which they do not use.
-void add_scratch(Json& pod) {
-  Json& volumes = pod.at("volumes");
-  Json& mounts = pod.at("containers").at(0).at("volumeMounts");
-  ASPEN_ASSERT(volumes.size() >= 1 && mounts.size() >= 2);
-  const Json volume = {{"name", "tmp"}, {"emptyDir", {{"sizeLimit", "64Mi"}}}};
-  const Json mount = {{"name", "tmp"}, {"mountPath", "/tmp"}};
-  volumes.insert(volumes.begin() + 1, volume);
-  mounts.insert(mounts.begin() + 2, mount);
-}
-
 }  // namespace
 
 PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,
                       const Present& present) {
-  if (auto written = last_design(present))
-    return next_design(cluster, defaults, *std::move(written), present);
-  const Json* const pod = look(present.stateful_set, {"spec", "template", "spec"});
-  // Made a moment ago, and bare still.
-  if (look(pod, {"volumes"}) == nullptr) return draw_pods(cluster, defaults);
-  if (admits_revoked_clients(*pod, cluster.spec, present)) return draw_pods(cluster, defaults);
-  Defaults then = defaults_in(*pod, cluster.spec, defaults);
-  const bool first = has_volume(*pod, "tmp");
-  if (first) then.pod_user = Defaults().pod_user;
-  PodDesign design = draw_pods(cluster, then);
-  // Another one was asked for while no operator looked.
-  if (image_in(design.pod.at("spec")) != image_in(*pod)) return draw_pods(cluster, defaults);
-  if (first) add_scratch(design.pod.at("spec"));
-  return design;
+  std::optional<PodDesign> last = read_design(present.stateful_set);
+  if (!last && present.remembered != nullptr) last = *present.remembered;
+  return last ? next_design(cluster, defaults, *std::move(last), present)
+              : draw_pods(cluster, defaults);
+}
+
+bool has_volume(const Json& pod, const char* name) {
+  const Json* const volumes = look(&pod, {"volumes"});
+  return volumes != nullptr && std::ranges::any_of(*volumes, [name](const Json& volume) {
+           const Json* const found = look(&volume, {"name"});
+           return found != nullptr && *found == name;
+         });
 }
 
 std::optional<PodDesign> parse_design(const std::string& text) {

@@ -3,8 +3,7 @@
 // nobody. A revocation concerns pods that do not mount the revocation list.
 //
 // The design stands in an annotation of the StatefulSet. Safety: it decides what pods run, so it is
-// read from no object that people with fewer rights may edit, such as the ConfigMap. The first
-// release wrote none: its pods stay as it made them.
+// read from no object that people with fewer rights may edit, such as the ConfigMap.
 //
 // Safety: without TLS, members on tcp and on quic cannot connect. Any container may restart with
 // the present design's configuration, so the design stays on quic-or-tcp until all pods have it.
@@ -22,13 +21,15 @@ inline constexpr const char* design_annotation = "aspen.io/pods";
 // Null: there is none.
 struct Present {
   const api::Json* stateful_set = nullptr;  // of this cluster, as the API server has it
-  const PodDesign* remembered = nullptr;    // counts only between one StatefulSet and the next
+  const PodDesign* remembered = nullptr;    // counts only where no StatefulSet records one
   bool has_revocations = false;             // the revocation list is not empty
   bool rolled = false;                      // all pods exist, and have the present template
 };
 
 [[nodiscard]] PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,
                                     const Present& present);
+// `pod`: the specification of a pod.
+[[nodiscard]] bool has_volume(const api::Json& pod, const char* name);
 // As the annotation has it.
 [[nodiscard]] std::string to_text(const PodDesign& design);
 // Nothing if it is incomplete.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <fstream>
 
+#include "operator/control/adoption.h"
 #include "operator/plan/children.h"
 
 namespace aspen::plan {
@@ -62,6 +63,14 @@ PodDesign after(const Json& before, const Json& wish) {
   return design_pods(decode(resource(wish)), newer_operator, {&written});
 }
 
+// As the first pass of the newer operator finds it.
+PodDesign after_adoption(const api::Cluster& cluster, const Json& workload,
+                         bool has_revocations = false) {
+  const auto adopted = control::adopted_design(cluster, newer_operator, workload);
+  return design_pods(cluster, newer_operator,
+                     {&workload, adopted ? &*adopted : nullptr, has_revocations});
+}
+
 TEST(PodDesignTest, PodsOpenTheirPortsAndOnlyDisabledTlsWaivesThePeerCredential) {
   const auto variables = [](const Json& spec) {
     const PodDesign design = draw_pods(decode(resource(spec)), newer_operator);
@@ -92,8 +101,7 @@ TEST(EachRelease, GetsTheRevocationListWithItsFirstRevocation) {
   for (const Json& made : all_releases()) {
     const api::Cluster cluster = decode(made.at("cluster"));
     const Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
-    const PodDesign design =
-        design_pods(cluster, newer_operator, {.stateful_set = &workload, .has_revocations = true});
+    const PodDesign design = after_adoption(cluster, workload, true);
     EXPECT_EQ(design.config.find("client-tls-crl") != std::string::npos,
               cluster.spec.tls == api::TlsMode::managed);
     const Json written = stateful_set(cluster, design);
@@ -108,7 +116,7 @@ TEST(EachRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
     const auto children = made.at("children").get<std::vector<Json>>();
     const Json config = of_kind(children, "ConfigMap");
     const Json workload = of_kind(children, "StatefulSet");
-    PodDesign design = design_pods(cluster, newer_operator, {&workload});
+    PodDesign design = after_adoption(cluster, workload);
     EXPECT_EQ(design.pod, workload.at("spec").at("template"));
     EXPECT_EQ(design.config, config.at("data").at("aspen.toml").get<std::string>());
     // And so it stays, once it is written down.
@@ -130,8 +138,7 @@ TEST(FifthRelease, UpgradesToTheSixthAndNoFurther) {
   const auto image_for = [&](const char* version) {
     Json object = made.at("cluster");
     object["spec"]["version"] = version;
-    return design_pods(decode(object), newer_operator, {&workload})
-        .pod["spec"]["containers"][0]["image"];
+    return after_adoption(decode(object), workload).pod["spec"]["containers"][0]["image"];
   };
   EXPECT_EQ(image_for("0.6.0"), "other/node:0.6.0");
   EXPECT_EQ(image_for("0.7.0"), "registry.example/aspen/node:0.5.0");
@@ -158,7 +165,7 @@ TEST(FirstRelease, FollowsAWishThatItsOperatorDidNotSee) {
   const Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
   Json object = made.at("cluster");
   object["spec"]["version"] = "0.2.0";
-  const PodDesign design = design_pods(decode(object), newer_operator, {&workload});
+  const PodDesign design = after_adoption(decode(object), workload);
   EXPECT_EQ(design.pod["spec"]["containers"][0]["image"], "other/node:0.2.0");
 }
 
@@ -282,7 +289,7 @@ TEST(PodDesign, ThatSomebodyHasDamagedIsDrawnAnew) {
   Json workload = stateful_set(cluster, sound);
   workload["metadata"].erase("annotations");
   workload["spec"]["template"]["spec"]["containers"][0]["image"] = ":0.1.0";
-  EXPECT_EQ(design_pods(cluster, newer_operator, {&workload}), fresh);
+  EXPECT_EQ(after_adoption(cluster, workload), fresh);
 }
 
 // A cluster whose StatefulSet keeps the design from one spec to the next.
