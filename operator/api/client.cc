@@ -69,12 +69,8 @@ tl::expected<Client, std::string> decode_client(const Json& object) {
 Json encode(const Client::Status& status) {
   constexpr std::size_t message_max = 1024;  // as the schema takes it at most
   ASPEN_ASSERT(status.message.size() <= message_max);
-  Json out = {{"ready", status.ready},
-              {"message", nullptr},
-              {"notAfter", nullptr},
-              {"access", nullptr},
-              {"legacyAccessTo", nullptr},
-              {"revocationBlocked", nullptr}};
+  Json out = {{"ready", status.ready}, {"message", nullptr},        {"notAfter", nullptr},
+              {"access", nullptr},     {"legacyAccessTo", nullptr}, {"revocationBlocked", nullptr}};
   for (const auto& [access, name] : client_access_names) {
     if (status.access == access) out["access"] = name;
   }
