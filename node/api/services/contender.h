@@ -86,7 +86,6 @@ class Contender final : public WatchSink, public std::enable_shared_from_this<Co
 
   std::mutex mutex_;  // of what follows
   Step step_ = Step::entering;
-  bool changed_ = false;  // while looking: look again
   bool removes_ = false;  // the caller has given up
   int tries_left_ = 0;
   kv::LeaseId lease_ = 0;

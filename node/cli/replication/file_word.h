@@ -18,7 +18,6 @@ class FileWord {
 
   // Requested when the file has come to hold something.
   [[nodiscard]] std::stop_token token() const noexcept { return said_.get_token(); }
-  [[nodiscard]] bool said() const noexcept { return said_.stop_requested(); }
 
  private:
   std::stop_source said_;

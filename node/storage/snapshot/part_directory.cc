@@ -95,16 +95,6 @@ Result<bool> PartDirectory::present(std::size_t chunk, std::string& space) {
   return *got == place.size_bytes && hash_content(space) == place.hash;
 }
 
-Result<std::vector<bool>> PartDirectory::scan() {
-  ASPEN_ASSERT(manifest_ != nullptr);
-  if (auto made = files_.create_directory(path_); !made) return tl::unexpected(made.error());
-  std::vector<bool> there(chunks_->size());
-  if (auto scanned = scan_some(0, there.size(), there); !scanned) {
-    return tl::unexpected(scanned.error());
-  }
-  return there;
-}
-
 Result<void> PartDirectory::scan_some(std::size_t first, std::size_t count,
                                       std::vector<bool>& there) {
   ASPEN_ASSERT(there.size() == chunks_->size());
@@ -133,17 +123,6 @@ Result<void> PartDirectory::write(std::size_t chunk, std::string_view content) {
   if (!opened) return opened;
   unsynced_bytes_ += content.size();
   return file_->write(place.offset, std::span(&content, 1));
-}
-
-Result<void> PartDirectory::finish() {
-  ASPEN_ASSERT(manifest_ != nullptr);
-  std::string space;
-  for (std::size_t chunk = 0; chunk < chunks_->size(); ++chunk) {
-    const auto found = present(chunk, space);
-    if (!found) return tl::unexpected(found.error());
-    if (!*found) return fail(Code::corrupt, "a chunk of the snapshot is missing", chunk);
-  }
-  return seal();
 }
 
 Result<void> PartDirectory::seal() {

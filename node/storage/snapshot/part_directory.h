@@ -33,18 +33,15 @@ class PartDirectory {
   [[nodiscard]] const Manifest& manifest() const noexcept { return *manifest_; }
   [[nodiscard]] const ChunkMap& chunks() const noexcept { return *chunks_; }
 
-  // Which chunks are there, by number. Possible errors: io_error.
-  [[nodiscard]] Result<std::vector<bool>> scan();
-  // The same for `count` chunks from `first` on, or to the end.
+  // Which of `count` chunks from `first` on are there, by number. It stops at the last one.
+  // Possible errors: io_error.
   [[nodiscard]] Result<void> scan_some(std::size_t first, std::size_t count,
                                        std::vector<bool>& there);
   // Now and then a file is synced, so that little is left for the end. Precondition: content has
   // the chunk's size. Possible errors: no_space, io_error.
   [[nodiscard]] Result<void> write(std::size_t chunk, std::string_view content);
-  // Checks all content against the manifest and makes it durable: then path() may be installed.
-  // Possible errors: corrupt (scan again), no_space, io_error.
-  [[nodiscard]] Result<void> finish();
-  // finish() without the check, for who has scanned.
+  // Makes the content durable: then path() may be installed. Precondition: a scan has found every
+  // chunk. Possible errors: corrupt (scan again), no_space, io_error.
   [[nodiscard]] Result<void> seal();
   // Removes everything that is left. Possible errors: io_error.
   [[nodiscard]] Result<void> remove();

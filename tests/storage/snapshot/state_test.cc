@@ -111,11 +111,12 @@ TEST_F(StateTravels, InChunks) {
     ASSERT_TRUE(part.write(chunk, *source.next()).has_value());
   }
   watch.lap("write chunks");
-  const std::vector<bool> there = part.scan().value();
+  std::vector<bool> there(part.chunks().size());
+  ASSERT_TRUE(part.scan_some(0, there.size(), there).has_value());
   EXPECT_EQ(there, std::vector<bool>(part.chunks().size(), true));
   watch.lap("scan");
-  ASSERT_TRUE(part.finish().has_value());
-  watch.lap("finish");
+  ASSERT_TRUE(part.seal().has_value());
+  watch.lap("seal");
   const auto other = open_store(folder.path() + "/other");
   ASSERT_TRUE(other->install(part.path()).has_value());
   ASSERT_TRUE(part.remove().has_value());

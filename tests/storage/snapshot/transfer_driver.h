@@ -186,10 +186,14 @@ class Transfers {
       }
     }
   }
+  Result<std::vector<bool>> scan() {
+    std::vector<bool> found(part->chunks().size());
+    return part->scan_some(0, found.size(), found).map([&] { return found; });
+  }
   Result<PartContent> content_of(Result<bool> loaded) {
     if (!loaded) return tl::unexpected(loaded.error());
     if (!*loaded) return PartContent{};
-    auto found = part->scan();
+    auto found = scan();
     if (!found) return tl::unexpected(found.error());
     return PartContent{std::make_shared<const Manifest>(part->manifest()), std::move(*found)};
   }
@@ -206,7 +210,12 @@ class Transfers {
   void perform(const WriteChunk& work) {
     receiver->written(now, work.number, part->write(work.number, work.content.view()));
   }
-  void perform(const FinishPart&) { receiver->finished(now, part->finish()); }
+  void perform(const FinishPart&) {
+    receiver->finished(now, scan().and_then([this](const std::vector<bool>& found) -> Result<void> {
+      if (std::find(found.begin(), found.end(), false) == found.end()) return part->seal();
+      return fail(Code::corrupt, "a chunk of the snapshot is damaged");
+    }));
+  }
   void perform(const InstallPart&) {
     Result<void> moved = here.rename(part->path(), "installed");
     if (moved) moved = here.sync_directory(".");
