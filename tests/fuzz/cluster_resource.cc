@@ -3,7 +3,7 @@
 #include "node/base/bytes.h"
 #include "operator/api/aspen_cluster.h"
 #include "operator/api/quantity.h"
-#include "operator/control/fields.h"
+#include "operator/control/kube.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::cluster_resource {

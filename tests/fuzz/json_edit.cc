@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "operator/control/fields.h"
+#include "operator/control/kube.h"
 
 namespace aspen::fuzz {
 namespace {

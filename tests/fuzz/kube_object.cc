@@ -4,14 +4,11 @@
 #include "operator/control/observe.h"
 
 #include "operator/api/client.h"
-#include "operator/control/claims.h"
-#include "operator/control/fields.h"
-#include "operator/control/informer.h"
 #include "operator/control/job_words.h"
-#include "operator/control/leader_elector.h"
+#include "operator/control/kube.h"
 #include "operator/control/secrets.h"
 #include "tests/fuzz/target.h"
-#include "tests/operator/control/fakes.h"
+#include "tests/operator/kube_client/fakes.h"
 
 namespace aspen::fuzz::kube_object {
 namespace {
@@ -25,7 +22,7 @@ void check(const control::Json& object) {
   const plan::Host host = control::observe_host(object);
   ASPEN_ASSERT(host.state != plan::HostState::gone);
   ASPEN_MAYBE(plan::matches(claim.nodes, "host", host.labels));
-  ASPEN_MAYBE(control::size_of_new_claims(object).empty());
+  ASPEN_MAYBE(control::observe_workload(object).volume_size.empty());
   ASPEN_MAYBE(control::condition_that_holds(object, "Failed"));
   ASPEN_MAYBE(control::newest_message({object}).text.empty());
   ASPEN_MAYBE(control::newest_refusal({object, object}, 0).empty());

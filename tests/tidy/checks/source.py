@@ -133,7 +133,8 @@ DETERMINISTIC = PURE | {
     "node/actors/runtime", "node/actors/wire", "node/actors/links", "node/actors/remote",
     "node/actors/sim", "node/actors/ractor", "node/actors/store", "node/actors/durable",
     "node/wire", "node/replica", "node/api/pipeline", "node/crypto",
-    "node/auth", "node/storage/snapshot", "node/storage/etcd_files", "operator/control"}
+    "node/auth", "node/storage/snapshot", "node/storage/etcd_files", "operator/control",
+    "operator/kube"}
 DENSE = PURE | {"node/actors/runtime", "node/storage/snapshot"}   # where asserts are counted
 DENSE_FILES = ("node/storage/etcd_files/bolt_file.", "node/storage/etcd_files/etcd_backup.")
 
