@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <utility>
 
 namespace aspen::raft {
@@ -61,11 +60,6 @@ void Cluster::boot(Node& node) {
   BootState state;
   state.self = node.self;
   state.hard_state = node.hard_state;
-  state.purged = node.purged;
-  state.last = node.purged.index;
-  if (!node.purged_config.empty()) {
-    state.configs.push_back({node.purged_config_id, node.purged_config});
-  }
   for (const Entry& entry : node.log) {
     state.last = entry.id.index;
     if (state.runs.empty() || state.runs.back().term < entry.id.term) {
@@ -75,11 +69,9 @@ void Cluster::boot(Node& node) {
       state.configs.push_back({entry.id, *decode_config(entry.payload.view())});
     }
   }
-  state.applied = node.applied_durable;
   state.seed = dice.next();
   state.tuning = node.tuning;
-  node.applied = node.applied_durable;
-  node.durable = IoId();
+  node.applied = Index();
   node.core.emplace(std::move(state));
 }
 
@@ -101,31 +93,29 @@ void Cluster::turn(std::uint64_t n, std::vector<Input> inputs) {
     node.core->step(std::move(input));
     node.core->invariants();
   }
-  perform(node, node.core->flush());
-  node.core->invariants();
-  check(node);
-  if (automatic_disks && !node.writing.empty()) sync(n, node.writing.size());
-}
-
-void Cluster::tick_all() {
-  for (std::uint64_t n = 1; n <= size(); ++n) tick(n);
-}
-
-void Cluster::perform(Node& node, Effects effects) {
-  if (effects.io) node.writing.push_back(std::move(*effects.io));
-  for (Send& send : effects.sends) {
-    if (send.after > node.durable) {
-      node.parked.push_back(std::move(send));
-    } else {
-      release(node, std::move(send));
-    }
+  Effects effects = node.core->flush();
+  const auto waits = [&effects](const Send& send) {
+    return effects.io && send.after >= effects.io->id;
+  };
+  for (const Send& send : effects.sends) {
+    if (!waits(send)) release(node, send);
   }
-  highest_commit = std::max(highest_commit, node.metrics().commit.index);
   apply(node, effects.commit);
   for (const Completion& done : effects.completions) node.completions.push_back(done);
   for (const ReadGrant& grant : effects.reads) node.grants.push_back(grant);
   rollbacks += effects.rollbacks.size();
-  if (effects.purge) purge(node, *effects.purge);
+  node.core->invariants();
+  check(node);
+  if (!effects.io) return;
+  write(node, *effects.io);
+  for (const Send& send : effects.sends) {
+    if (waits(send)) release(node, send);
+  }
+  turn(n, {LogDurable{effects.io->id}});
+}
+
+void Cluster::tick_all() {
+  for (std::uint64_t n = 1; n <= size(); ++n) tick(n);
 }
 
 void Cluster::apply(Node& node, const CommitRange& range) {
@@ -136,8 +126,8 @@ void Cluster::apply(Node& node, const CommitRange& range) {
       entry = &range.entries.at(distance(range.entries.front().id.index, i));
     }
     // Whatever is applied is durable in the own log.
-    ASSERT_LE(distance(node.purged.index, i), node.log.size());
-    const Entry& own = node.log.at(distance(node.purged.index, i) - 1);
+    ASSERT_LE(i.value, node.log.size());
+    const Entry& own = node.log.at(i.value - 1);
     if (entry != nullptr) {
       ASSERT_EQ(*entry, own);
     }
@@ -148,7 +138,7 @@ void Cluster::apply(Node& node, const CommitRange& range) {
   }
   if (range.through == node.applied) return;
   node.applied = range.through;
-  node.core->step(Applied{node.applied, node.applied_durable});
+  node.core->step(Applied{node.applied, Index()});
 }
 
 void Cluster::release(Node& node, Send send) {
@@ -162,11 +152,10 @@ void Cluster::release(Node& node, Send send) {
     }
   } else {
     const AppendSpec& spec = std::get<AppendSpec>(send.what);
-    if (node.purged.index >= spec.lo) return;
     Append append{spec.term, spec.prev, {}, spec.commit, spec.epoch};
     std::uint64_t bytes = 0;
     for (Index i = spec.lo; i <= spec.hi; i = i + 1) {
-      const Entry& entry = node.log.at(distance(node.purged.index, i) - 1);
+      const Entry& entry = node.log.at(i.value - 1);
       bytes += entry.size_bytes();
       if (!append.entries.empty() && bytes > node.tuning.append_bytes) break;
       append.entries.push_back(entry);
@@ -178,7 +167,7 @@ void Cluster::release(Node& node, Send send) {
 
 void Cluster::write(Node& node, const LogIo& io) {
   if (io.truncate_from) {
-    const std::uint64_t kept = distance(node.purged.index, *io.truncate_from) - 1;
+    const std::uint64_t kept = io.truncate_from->value - 1;
     ASSERT_LE(kept, node.log.size());
     node.log.resize(kept);
   }
@@ -190,44 +179,10 @@ void Cluster::write(Node& node, const LogIo& io) {
     node.hard_state = *io.hard_state;
   }
   for (const Entry& entry : io.append) {
-    ASSERT_EQ(entry.id.index, node.purged.index + node.log.size() + 1);
+    ASSERT_EQ(entry.id.index.value, node.log.size() + 1);
     ASSERT_LE(entry.id.term, node.hard_state.term);
     node.log.push_back(entry);
   }
-}
-
-void Cluster::sync(std::uint64_t n, std::size_t writes) {
-  Node& node = this->node(n);
-  if (!node.core || writes == 0) return;
-  writes = std::min(writes, node.writing.size());
-  for (std::size_t i = 0; i < writes; ++i) {
-    write(node, node.writing[i]);
-    node.durable = node.writing[i].id;
-  }
-  node.writing.erase(node.writing.begin(), node.writing.begin() + static_cast<long>(writes));
-  std::vector<Send> parked = std::exchange(node.parked, {});
-  for (Send& send : parked) {
-    if (send.after > node.durable) {
-      node.parked.push_back(std::move(send));
-    } else {
-      release(node, std::move(send));
-    }
-  }
-  turn(n, {LogDurable{node.durable}});
-}
-
-void Cluster::purge(Node& node, Index through) {
-  node.purge_told = through;
-  ASSERT_LE(through, node.applied_durable);
-  const std::uint64_t gone = distance(node.purged.index, through);
-  for (std::uint64_t i = 0; i < gone; ++i) {
-    const Entry& entry = node.log[i];
-    if (entry.kind != EntryKind::config) continue;
-    node.purged_config = *decode_config(entry.payload.view());
-    node.purged_config_id = entry.id;
-  }
-  node.purged = node.log.at(gone - 1).id;
-  node.log.erase(node.log.begin(), node.log.begin() + static_cast<long>(gone));
 }
 
 void Cluster::check(const Node& node) {
@@ -238,13 +193,7 @@ void Cluster::check(const Node& node) {
   if (!fresh) return;
   // Leader completeness (thesis 3.6.3): a new leader holds all that was committed.
   for (const auto& [index, entry] : committed) {
-    const auto held = node.core->term_at(Index(index));
-    if (held) {
-      ASSERT_EQ(*held, entry.id.term) << "index " << index;
-    }
-    if (!held) {
-      ASSERT_LT(index, node.metrics().purged.index.value);
-    }
+    ASSERT_EQ(node.core->term_at(Index(index)), entry.id.term) << "index " << index;
   }
 }
 
@@ -290,16 +239,6 @@ std::uint64_t Cluster::propose(std::uint64_t n, const std::string& text) {
 std::uint64_t Cluster::read(std::uint64_t n) {
   turn(n, {Read{RequestId(++last_request_)}});
   return last_request_;
-}
-
-void Cluster::crash(std::uint64_t n, std::size_t kept) {
-  Node& node = this->node(n);
-  for (std::size_t i = 0; i < std::min(kept, node.writing.size()); ++i) {
-    write(node, node.writing[i]);
-  }
-  node.writing.clear();
-  node.parked.clear();
-  node.core.reset();
 }
 
 void Cluster::restart(std::uint64_t n) {

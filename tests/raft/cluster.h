@@ -1,6 +1,6 @@
-// A small deterministic cluster: cores, a model disk that may lose what was not synced, and a
-// network that a test moves by hand or by dice. It checks on every commit that all replicas apply
-// the same entries, and after every step the invariants of each core.
+// A small cluster for scripted tests: cores, disks that are durable at once, and a network that the
+// test moves by hand. It checks on every commit that all replicas apply the same entries, and after
+// every step the invariants of each core. Random faults and slow disks are in tests/sim/core.
 #pragma once
 
 #include <cstdint>
@@ -28,18 +28,10 @@ struct Node {
   PeerId self;
   std::optional<Core> core;  // empty: down
   HardState hard_state;
-  LogId purged;
-  Config purged_config;
-  LogId purged_config_id;
-  std::vector<Entry> log;  // durable, behind `purged`
-  std::vector<LogIo> writing;
-  IoId durable;
-  std::vector<Send> parked;
+  std::vector<Entry> log;
   Index applied;
-  Index applied_durable;
   std::vector<Completion> completions;
   std::vector<ReadGrant> grants;
-  std::optional<Index> purge_told;
   Tuning tuning;
 
   [[nodiscard]] bool leads() const { return core && core->soft().role == RoleState::leader; }
@@ -64,12 +56,10 @@ class Cluster {
   // 0: none, or more than one in the highest term (which is a failure).
   [[nodiscard]] std::uint64_t leader() const;
 
-  // One turn: all inputs, one flush. With automatic disks the writes are durable at once.
+  // One turn: all inputs, one flush. Its writes are durable at once.
   void turn(std::uint64_t n, std::vector<Input> inputs);
   void tick(std::uint64_t n) { turn(n, {Tick{}}); }
   void tick_all();
-  // The oldest `writes` of a node become durable.
-  void sync(std::uint64_t n, std::size_t writes);
   void deliver(std::size_t packet);
   void drop(std::size_t packet) { network.erase(network.begin() + static_cast<long>(packet)); }
   // Delivers, oldest first, until nothing is under way.
@@ -81,28 +71,23 @@ class Cluster {
   std::uint64_t propose(std::uint64_t n, const std::string& text = "x");
   std::uint64_t read(std::uint64_t n);
 
-  // `kept`: how many of the writes that were not synced survive, as a prefix.
-  void crash(std::uint64_t n, std::size_t kept = 0);
+  void crash(std::uint64_t n) { node(n).core.reset(); }
   void restart(std::uint64_t n);
 
   std::vector<Packet> network;
   // A packet for which it returns false is dropped when sent.
   std::function<bool(const Packet&)> passes = [](const Packet&) { return true; };
-  bool automatic_disks = true;
   Prng dice;
   // What was committed anywhere, by index.
   std::map<std::uint64_t, Entry> committed;
-  Index highest_commit;  // ahead of `committed` while the leader's own disk lags
   std::map<std::uint64_t, NodeId> leader_of_term;
   std::size_t rollbacks = 0;  // reported by any leader
 
  private:
   void boot(Node& node);
-  void perform(Node& node, Effects effects);
   void write(Node& node, const LogIo& io);
   void apply(Node& node, const CommitRange& range);
   void release(Node& node, Send send);
-  void purge(Node& node, Index through);
   void check(const Node& node);
 
   std::vector<Node> nodes_;

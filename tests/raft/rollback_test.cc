@@ -76,19 +76,16 @@ TEST_F(RollbackTest, ThePeerConfirmsNoReadAndTakesNoLeadershipBeforeItHasCaughtU
 
 // What a copy of the data directory holds.
 struct DiskCopy {
-  explicit DiskCopy(const Node& node)
-      : hard_state(node.hard_state), log(node.log), applied(node.applied_durable) {}
+  explicit DiskCopy(const Node& node) : hard_state(node.hard_state), log(node.log) {}
   void restore(Cluster& c, std::uint64_t n) const {
     c.crash(n);
     c.node(n).hard_state = hard_state;
     c.node(n).log = log;
-    c.node(n).applied_durable = applied;
     c.restart(n);
   }
 
   HardState hard_state;
   std::vector<Entry> log;
-  Index applied;
 };
 
 void propose_some(Cluster& c, std::uint64_t n, int count) {

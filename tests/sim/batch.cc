@@ -6,7 +6,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <climits>
@@ -20,9 +19,8 @@ namespace aspen::sim {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-using RunLine = std::function<Line(std::uint64_t)>;
 
-static_assert(sizeof(Line) <= PIPE_BUF, "written and read as a whole");
+static_assert(sizeof(Report) <= PIPE_BUF, "written and read as a whole");
 
 // CPU time of all children that ended.
 double children_cpu_s() {
@@ -38,33 +36,24 @@ double seconds_since(Clock::time_point start) {
   return std::chrono::duration<double>(Clock::now() - start).count();
 }
 
-template <std::size_t N>
-void copy_into(std::array<char, N>& to, std::string_view from) {
-  const std::size_t length = std::min(from.size(), N - 1);
-  std::copy_n(from.begin(), length, to.begin());
-  to[length] = '\0';
+bool runs_twice(const Batch& batch, std::uint64_t seed) {
+  return batch.repeats && seed % 100 == 0;
 }
 
 // ---- a worker
 
-Line run_line(std::uint64_t seed, const RunLine& run) {
-  Line line = run(seed);
-  if (line.violated != 0 || seed % 100 != 0) return line;
-  line.twice = 1;
-  if (run(seed).trace_hash != line.trace_hash) {
-    line.violate("same seed, same trace", "a second execution took another course");
-  }
-  return line;
-}
-
-[[noreturn]] void work(const Batch& batch, const RunLine& run, unsigned job, int out) {
+[[noreturn]] void work(const Batch& batch, const RunSeed& run, unsigned job, int out) {
   std::signal(SIGABRT, SIG_DFL);
   const auto start = Clock::now();
   for (std::uint64_t i = job; i < batch.seeds; i += batch.jobs) {
     if (batch.budget_s > 0 && seconds_since(start) > batch.budget_s) break;
-    const Line line = run_line(batch.first + i, run);
-    if (::write(out, &line, sizeof line) != ssize_t{sizeof line}) ::_exit(2);
-    if (line.violated != 0) break;
+    const std::uint64_t seed = batch.first + i;
+    Report report = run(seed);
+    if (!report.failed() && runs_twice(batch, seed) && run(seed).trace_hash != report.trace_hash) {
+      report.violate("same seed, same trace", "a second execution took another course");
+    }
+    if (::write(out, &report, sizeof report) != ssize_t{sizeof report}) ::_exit(2);
+    if (report.failed()) break;
   }
   ::_exit(0);
 }
@@ -91,7 +80,7 @@ struct Worker {
   int errors = -1;         // what it wrote to stderr
 };
 
-std::vector<Worker> start_workers(const Batch& batch, const RunLine& run, int out) {
+std::vector<Worker> start_workers(const Batch& batch, const RunSeed& run, int out) {
   std::vector<Worker> workers;
   std::fflush(nullptr);
   for (unsigned job = 0; job < batch.jobs && job < batch.seeds; ++job) {
@@ -125,41 +114,32 @@ std::string first_line_with(const std::string& text, std::string_view word) {
   return text.substr(at, text.find('\n', at) - at);
 }
 
-// The seed at which a worker died by a signal.
-std::optional<Failure> reap(const Worker& worker) {
+// A failure if the worker died in the middle of a seed.
+Report reap(const Worker& worker) {
   int status = 0;
   while (::waitpid(worker.pid, &status, 0) < 0 && errno == EINTR) {
   }
   const std::string errors = read_all(worker.errors);
   ::close(worker.errors);
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return std::nullopt;
-  Failure failure{worker.next, "assertion", first_line_with(errors, "assertion failed")};
-  if (WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT) {
-    failure.check = fmt::format("signal {}", WTERMSIG(status));
-  }
-  return failure;
+  Report report{worker.next};
+  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return report;
+  const bool killed = WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT;
+  report.violate(killed ? fmt::format("signal {}", WTERMSIG(status)) : "assertion",
+                 first_line_with(errors, "assertion failed"));
+  return report;
 }
 
-void count(const Line& line, Tally& tally) {
-  if (line.violated != 0) {
-    tally.failure = Failure{line.seed, line.check.data(), line.text.data()};
-    return;
+void add(const Batch& batch, const Report& report, Summary& summary) {
+  for (std::size_t i = 0; i < Counters::capacity; ++i) {
+    summary.counters.values[i] += report.counters.values[i];
   }
-  ++tally.seeds;
-  tally.twice += line.twice;
+  summary.last = report;
+  if (report.failed()) return;
+  ++summary.seeds;
+  if (runs_twice(batch, report.seed)) ++summary.twice;
 }
 
 }  // namespace
-
-bool same(const Failure& a, const Failure& b) {
-  return a.check == b.check && (a.check != "assertion" || a.text == b.text);
-}
-
-void Line::violate(std::string_view by, std::string_view how) {
-  violated = 1;
-  copy_into(check, by);
-  copy_into(text, how);
-}
 
 Campaign::Campaign(Batch& batch) : file_(batch.campaign) {
   if (file_.empty()) return;
@@ -194,46 +174,31 @@ void Campaign::save() {
   saved_ = next_;
 }
 
-Tally run_workers(const Batch& asked, const RunLine& run,
-                  const std::function<void(const Line&)>& take) {
-  Batch batch = asked;
+Summary run_seeds(Batch batch, const RunSeed& run) {
   Campaign campaign(batch);
-  Tally tally;
+  Summary summary{batch.first};
   const auto start = Clock::now();
   const double cpu_before_s = children_cpu_s();
   const Pipe pipe = make_pipe();
   std::vector<Worker> workers = start_workers(batch, run, pipe.out);
-  Line line;
+  const Report& last = summary.last;
+  Report report;
   // The pipe ends when the last worker is gone.
-  while (!tally.failure && ::read(pipe.in, &line, sizeof line) == ssize_t{sizeof line}) {
-    workers[(line.seed - batch.first) % batch.jobs].next = line.seed + batch.jobs;
-    take(line);
-    count(line, tally);
-    if (!tally.failure) campaign.clean(line.seed);
+  while (!last.failed() && ::read(pipe.in, &report, sizeof report) == ssize_t{sizeof report}) {
+    workers[(report.seed - batch.first) % batch.jobs].next = report.seed + batch.jobs;
+    add(batch, report, summary);
+    if (!report.failed()) campaign.clean(report.seed);
   }
   for (const Worker& worker : workers) {
-    if (tally.failure) ::kill(worker.pid, SIGTERM);
-    const auto failure = reap(worker);
-    if (!tally.failure) tally.failure = failure;
+    if (last.failed()) ::kill(worker.pid, SIGTERM);
+    const Report death = reap(worker);
+    if (!last.failed() && death.failed()) summary.last = death;
   }
   ::close(pipe.in);
   campaign.save();
-  tally.real_s = seconds_since(start);
-  tally.cpu_s = children_cpu_s() - cpu_before_s;
-  return tally;
-}
-
-std::string table_row(std::string_view name, std::string_view value) {
-  return fmt::format("  {:<22} {}\n", name, value);
-}
-
-std::string first_rows(const Tally& tally, const Batch& batch, double simulated_s) {
-  const std::string seeds =
-      fmt::format("{} clean from {} on, {} of them twice", tally.seeds, batch.first, tally.twice);
-  const std::string simulated =
-      fmt::format("{:.0f} s in {:.1f} s, {:.1f} s of CPU: {:.0f} : 1 per core", simulated_s,
-                  tally.real_s, tally.cpu_s, simulated_s / std::max(tally.cpu_s, 0.001));
-  return table_row("seeds", seeds) + table_row("simulated", simulated);
+  summary.real_s = seconds_since(start);
+  summary.cpu_s = children_cpu_s() - cpu_before_s;
+  return summary;
 }
 
 }  // namespace aspen::sim

@@ -1,10 +1,12 @@
 #include "tests/sim/batch.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <fstream>
 
 #include "node/base/assert.h"
+#include "tests/sim/runner.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::sim {
@@ -45,47 +47,63 @@ TEST(Campaign, GoesOnBehindSeedsThatAreClean) {
   EXPECT_EQ(batch.seeds, 98U);
 }
 
-struct Numbers {
-  std::uint64_t runs = 0;
-  void add(const Numbers& other) { runs += other.runs; }
-};
-struct Violated {
-  const char* check = "";
-  std::string text;
-};
-struct Report {
-  std::optional<Violated> violation = {};
-  std::uint64_t trace_hash = 0;
-  Numbers counters{1};
-};
-
 TEST(Batch, AddsUpWhatWorkersCounted) {
-  const auto summary =
-      run_seeds<Numbers>({.seeds = 250, .jobs = 3}, [](std::uint64_t) { return Report(); });
-  EXPECT_FALSE(summary.failure);
+  const Summary summary = run_seeds({.seeds = 250, .jobs = 3}, [](std::uint64_t seed) {
+    Report report{seed};
+    report.counters.values[Counters::slot(Total::faults)] = 1;
+    return report;
+  });
+  EXPECT_FALSE(summary.last.failed());
   EXPECT_EQ(summary.seeds, 250U);
   EXPECT_EQ(summary.twice, 2U);
-  EXPECT_EQ(summary.counters.runs, 250U);
+  EXPECT_EQ(summary.counters[Total::faults], 250U);
 }
 
 TEST(Batch, NamesSeedWhoseAssertionFailed) {
-  const auto summary = run_seeds<Numbers>({.jobs = 2}, [](std::uint64_t seed) {
+  const Summary summary = run_seeds({.jobs = 2}, [](std::uint64_t seed) {
     ASPEN_ASSERT(seed != 18);
-    return Report();
+    return Report{seed};
   });
-  ASSERT_TRUE(summary.failure);
-  EXPECT_EQ(summary.failure->seed, 18U);
-  EXPECT_EQ(summary.failure->check, "assertion");
-  EXPECT_NE(summary.failure->text.find("seed != 18"), std::string::npos) << summary.failure->text;
+  EXPECT_EQ(summary.last.seed, 18U);
+  EXPECT_TRUE(summary.last.asserted());
+  EXPECT_NE(summary.last.violation().find("seed != 18"), std::string::npos);
 }
 
 TEST(Batch, NoticesSeedThatTakesAnotherCourse) {
   std::uint64_t executions = 0;
-  const auto summary = run_seeds<Numbers>(
-      {.first = 150}, [&executions](std::uint64_t) { return Report{.trace_hash = ++executions}; });
-  ASSERT_TRUE(summary.failure);
-  EXPECT_EQ(summary.failure->seed, 200U);
-  EXPECT_EQ(summary.failure->check, "same seed, same trace");
+  const Summary summary = run_seeds({.first = 150}, [&executions](std::uint64_t seed) {
+    return Report{seed, ++executions};
+  });
+  EXPECT_EQ(summary.last.seed, 200U);
+  EXPECT_STREQ(summary.last.check.data(), "same seed, same trace");
+}
+
+TEST(Runner, RangesAreReadAsTheyAreWritten) {
+  const std::set<std::uint64_t> numbers{1, 3, 4, 5, 9, 10};
+  EXPECT_EQ(to_ranges(numbers), "1,3-5,9-10");
+  EXPECT_EQ(parse_ranges("1,3-5,9-10"), numbers);
+  EXPECT_EQ(parse_ranges(""), std::set<std::uint64_t>{});
+  EXPECT_FALSE(parse_ranges("1,x"));
+  EXPECT_FALSE(parse_ranges("5-3"));
+}
+
+// It fails if fault 5 and operation 7 both happen, and lasts two seconds or more.
+TEST(Runner, ShrinksAFailureToWhatItNeeds) {
+  const Level level{{"toy"}, 60 * second, {}, [](const RunOptions& options) {
+                      options.begun->faults = options.begun->operations = 10;
+                      for (std::size_t i = 0; i < 10; ++i) options.begun->operation_ids[i] = i;
+                      const Reduction& less = options.reduction;
+                      const bool needed = less.faults.contains(5) || less.operations.contains(7);
+                      Report report{options.seed};
+                      if (!needed && options.horizon >= 2 * second) report.violate("toy", "");
+                      return report;
+                    }};
+  testing::internal::CaptureStdout();
+  EXPECT_EQ(minimise(level, {.seed = 3}, 0), 1);
+  EXPECT_THAT(
+      testing::internal::GetCapturedStdout(),
+      testing::ContainsRegex("--profile toy --seed 3 --millis 20.. --without-faults 0-4,6-9 "
+                             "--without-operations 0-6,8-9\n"));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // What a replica's words to its peers promise, against what its disk would hold after a loss of
-// power: rules P1 and P3 of the log. For both rungs of the simulator. Pure.
+// power: rules P1 and P3 of the log. Pure.
 #pragma once
 
 #include <cstdint>

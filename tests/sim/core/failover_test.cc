@@ -6,26 +6,18 @@
 #include <cstdint>
 #include <functional>
 
-#include "tests/sim/dice.h"
-#include "tests/sim/core/network.h"
-#include "tests/sim/core/plan.h"
 #include "tests/sim/core/replica.h"
 #include "tests/sim/core/world.h"
 
-namespace aspen::sim {
+namespace aspen::sim::core {
 namespace {
 
 // The election timeout is 1 s and the heartbeat interval 100 ms.
 class Scenario {
  public:
-  explicit Scenario(const Plan& plan) : world(plan, {}), dice(world.stream("scenario")) {}
+  Scenario(const Plan& plan, const RunOptions& options)
+      : world(plan, options), dice(world.stream("scenario")) {}
 
-  bool run_until(Time limit, const std::function<bool()>& done) {
-    return world.run_until(world.now() + limit, done);
-  }
-  void run_for(Time time) {
-    run_until(time, [] { return false; });
-  }
   // Tells the first `count` followers, at different times, that the leader is down.
   void report_down(std::size_t count, Time spread) {
     for (std::size_t i = 1; i <= count; ++i) {
@@ -33,19 +25,17 @@ class Scenario {
     }
   }
   Cut isolate_leader() {
-    Cut cut = draw_cut(CutShape::leader_sends_only, world.nodes(), leader, dice);
-    cut[leader] = draw_cut(CutShape::leader_hears_only, world.nodes(), leader, dice)[leader];
-    world.network().add(cut);
+    Cut cut{};
+    cut.fill(static_cast<std::uint8_t>(1U << leader));
+    cut[leader] = 0x7f;
+    world.cut(cut);
     return cut;
   }
   bool replaced_within(Time limit) {
-    return run_until(limit, [this] {
-      const raft::SoftState soft = world.replica(world.leader()).soft();
-      return soft.role == raft::RoleState::leader && soft.term > term;
-    });
+    return world.run_until(world.now() + limit, [this] { return world.led() > term; });
   }
   void expect_same_term() {
-    run_for(3 * second);
+    world.run_for(3 * second);
     for (std::size_t i = 0; i < world.nodes(); ++i) EXPECT_EQ(world.replica(i).soft().term, term);
   }
 
@@ -58,24 +48,25 @@ class Scenario {
 void for_each_scenario(const std::function<void(Scenario&)>& script) {
   for (std::uint64_t seed = 1; seed <= 24; ++seed) {
     SCOPED_TRACE(seed);
-    Plan plan = draw_plan(seed, Profile::calm, second);
-    plan.nodes = plan.members = 3 + 2 * (seed % 3);
-    Scenario s(plan);
+    const RunOptions options{seed, Profile::calm, second};
+    Plan plan(options);
+    plan.nodes = 3 + 2 * (seed % 3);
+    Scenario s(plan, options);
     const Report report = s.world.run([&] {
       ASSERT_TRUE(s.replaced_within(20 * second));
-      s.run_for(second + s.dice.below(second));
-      s.leader = s.world.leader();
+      s.world.run_for(second + s.dice.below(second));
+      s.leader = s.world.leader().value();
       s.term = s.world.replica(s.leader).soft().term;
       script(s);
     });
-    ASSERT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
+    ASSERT_FALSE(report.failed()) << report.violation();
   }
 }
 
 TEST(Failover, DeadLeaderIsReplacedAtOnce) {
   for_each_scenario([](Scenario& s) {
     s.world.replica(s.leader).crash();
-    s.run_for(20 * millisecond);  // its last messages arrive
+    s.world.run_for(20 * millisecond);  // its last messages arrive
     s.report_down(s.world.nodes() - 1, 50 * millisecond);
     EXPECT_TRUE(s.replaced_within(s.world.nodes() == 3 ? 60 * millisecond : 300 * millisecond));
   });
@@ -85,7 +76,7 @@ TEST(Failover, DeadLeaderIsReplacedAtOnce) {
 TEST(Failover, SplitVoteDoesNotCostAnElectionTimeout) {
   for_each_scenario([](Scenario& s) {
     s.world.replica(s.leader).crash();
-    s.run_for(20 * millisecond);
+    s.world.run_for(20 * millisecond);
     s.report_down(s.world.nodes() - 1, 1);
     EXPECT_TRUE(s.replaced_within(300 * millisecond));
   });
@@ -97,7 +88,7 @@ TEST(Failover, LiveLeaderBehindARejectingFirewallIsReplacedSafely) {
     s.report_down(s.world.nodes() - 1, 50 * millisecond);
     EXPECT_TRUE(s.replaced_within(300 * millisecond));
     EXPECT_EQ(s.world.replica(s.leader).soft().role, raft::RoleState::leader);
-    s.run_for(3 * second);
+    s.world.run_for(3 * second);
   });
 }
 
@@ -105,7 +96,7 @@ TEST(Failover, FalseReportsToAMinorityBeginNoTerm) {
   for_each_scenario([](Scenario& s) {
     for (int i = 0; i < 20; ++i) s.report_down(s.world.nodes() / 2, 2 * second);
     s.expect_same_term();
-    EXPECT_GT(s.world.counters().leaders_reported_down, 10U);
+    EXPECT_GT(s.world.report().counters[Site::leader_reported_down], 10U);
   });
 }
 
@@ -116,8 +107,8 @@ TEST(Failover, ShortCutBeginsNoTerm) {
       if (i != s.leader) s.world.replica(i).link(s.leader, false);
     }
     s.report_down(s.world.nodes() / 2, 50 * millisecond);
-    s.run_for(600 * millisecond);
-    s.world.network().remove(cut);
+    s.world.run_for(600 * millisecond);
+    s.world.join(cut);
     s.expect_same_term();
   });
 }
@@ -131,4 +122,4 @@ TEST(Failover, SlowLeaderBeginsNoTerm) {
 }
 
 }  // namespace
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

@@ -7,10 +7,10 @@
 #include "node/base/checksum.h"
 #include "node/base/limits.h"
 #include "node/base/membership.h"
+#include "tests/sim/core/level.h"
 #include "tests/sim/core/model_state.h"
-#include "tests/sim/core/slips.h"
 
-namespace aspen::sim {
+namespace aspen::sim::core {
 
 LogId LogImage::last_id() const noexcept {
   return size() == 0 ? purged_ : slots_.back().entry.id;
@@ -233,4 +233,4 @@ void ModelDisk::make_part_durable(Item& item) {
   for (std::uint64_t i = 0; i + 1 < parts; ++i) durable_.append(std::move(item.append[i]));
 }
 
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

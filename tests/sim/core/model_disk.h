@@ -10,10 +10,10 @@
 
 #include "node/base/entry.h"
 #include "node/raft/core.h"
-#include "tests/sim/dice.h"
 #include "tests/sim/core/plan.h"
+#include "tests/sim/dice.h"
 
-namespace aspen::sim {
+namespace aspen::sim::core {
 
 // An entry and the hash of the log up to it.
 struct Slot {
@@ -123,4 +123,4 @@ class ModelDisk {
   bool broken_ = false;  // it went on after a failed sync
 };
 
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

@@ -7,10 +7,10 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "tests/sim/core/level.h"
 #include "tests/sim/core/replica.h"
-#include "tests/sim/core/slips.h"
 
-namespace aspen::sim {
+namespace aspen::sim::core {
 
 namespace {
 
@@ -102,20 +102,20 @@ bool Operator::can_lose(std::size_t node) const {
 
 void Operator::lose_disk(std::size_t node, Time down) {
   Replica& replica = world_.replica(node);
-  if (healed_ || !replica.up() || waits_for_change() || !can_lose(node)) return;
-  ++world_.counters().lost_disks;
+  if (!replica.up() || waits_for_change() || !can_lose(node)) return;
+  world_.count(Site::disk_lost);
   replica.crash();
   exchange_disk(node, down);
 }
 
 void Operator::lose_end_of_log(std::size_t node, Time down) {
   Replica& replica = world_.replica(node);
-  if (healed_ || !replica.up() || waits_for_change() || !can_lose(node)) return;
+  if (!replica.up() || waits_for_change() || !can_lose(node)) return;
   replica.crash();
   if (!replica.lose_end_of_log()) {
-    return world_.schedule(world_.now() + down, Task::restart, node, replica.boots());
+    return replica.restart_after(down);
   }
-  ++world_.counters().lost_ends;
+  world_.count(Site::end_of_log_lost);
   replica.boot();
   ASPEN_ASSERT(!replica.up());
   exchange_disk(node, down);
@@ -126,11 +126,10 @@ void Operator::exchange_disk(std::size_t node, Time down) {
   // Under the old name: nobody may take it for the old node.
   const PeerId self = reborn(node, generations_[node]);
   spent_[node] = true;
+  lost_ids_.insert(self.id);
   replica.wipe(self);
-  world_.record({.what = What::wiped,
-                 .node = static_cast<std::uint8_t>(node),
-                 .values = {self.incarnation.high}});
-  world_.schedule(world_.now() + down, Task::restart, node, replica.boots());
+  world_.record(node, "has lost its disk, is {:x} now", self.incarnation.high);
+  replica.restart_after(down);
 }
 
 // Who is in no configuration any more, and has no data of use, starts anew under a new id.
@@ -149,10 +148,8 @@ void Operator::replace_strangers(const Config& now) {
     if (replica.up()) replica.crash();
     spent_[i] = false;
     replica.wipe(reborn(i, generations_[i] + 1));
-    world_.record({.what = What::wiped,
-                   .node = static_cast<std::uint8_t>(i),
-                   .values = {replica.self().id.value}});
-    world_.schedule(world_.now() + 1, Task::restart, i, replica.boots());
+    world_.record(i, "starts anew with id {}", replica.self().id.value);
+    replica.restart_after(1);
   }
 }
 
@@ -175,7 +172,7 @@ void Operator::draw_role(Config& config, std::size_t node) {
   Member fresh;
   fresh.peer = replica.self();
   if (dice_.percent(50)) fresh.peer.incarnation = {};
-  fresh.name = fmt::format("n{}", node);
+  fresh.name = fmt::format("n{}", node + 1);
   fresh.role = what < 85 ? Role::learner : Role::voter;
   const auto at = std::lower_bound(config.members.begin(), config.members.end(), fresh.peer.id,
                                    [](const Member& m, NodeId id) { return m.peer.id < id; });
@@ -197,8 +194,7 @@ std::optional<Config> Operator::target(const Config& now) {
 }
 
 void Operator::change_membership() {
-  if (healed_) return;
-  const std::size_t leader = world_.leader();
+  const std::size_t leader = world_.leader_or_first();
   Replica& replica = world_.replica(leader);
   if (!replica.up()) return;
   const Config now = replica.core().config();
@@ -214,9 +210,8 @@ void Operator::change_membership() {
     const bool at_once = dice_.percent(25);
     const raft::RequestId id = next();
     requests_.push_back(request);
-    world_.record({.what = What::asked,
-                   .node = static_cast<std::uint8_t>(leader),
-                   .values = {id.value, 0, request.expect.index.value, to->members.size()}});
+    world_.record(leader, "is asked for change {} to {} members, expects {}", id.value,
+                  to->members.size(), request.expect.index.value);
     replica.tell(
         raft::ChangeConfig{id, *to, request.expect,
                            at_once ? raft::Promotion::at_once : raft::Promotion::when_caught_up});
@@ -237,8 +232,7 @@ void Operator::bind_members(std::size_t leader) {
     if (!member.peer.incarnation.empty()) continue;
     const std::size_t place = place_of(member.peer.id);
     const Replica& named = world_.replica(place);
-    const bool linked =
-        world_.network().open(leader, place) && world_.network().open(place, leader);
+    const bool linked = world_.open(leader, place) && world_.open(place, leader);
     if (!named.running() || !linked || named.self().id != member.peer.id) continue;
     member.peer = named.self();
     const raft::RequestId id = next();
@@ -249,8 +243,7 @@ void Operator::bind_members(std::size_t leader) {
 }
 
 void Operator::transfer() {
-  if (healed_) return;
-  const std::size_t leader = world_.leader();
+  const std::size_t leader = world_.leader_or_first();
   const std::size_t to = dice_.below(world_.nodes());
   const NodeId target = dice_.percent(30) ? NodeId() : world_.replica(to).self().id;
   static_cast<void>(hand_over(leader, target));
@@ -259,9 +252,7 @@ void Operator::transfer() {
 raft::RequestId Operator::hand_over(std::size_t leader, NodeId to) {
   const raft::RequestId id = next();
   requests_.push_back({});
-  world_.record({.what = What::asked,
-                 .node = static_cast<std::uint8_t>(leader),
-                 .values = {id.value, 1, 0, to.value}});
+  world_.record(leader, "is asked for transfer {} to id {}", id.value, to.value);
   world_.replica(leader).tell(raft::Transfer{id, to});
   return id;
 }
@@ -284,40 +275,29 @@ void Operator::in_force(std::size_t node, const raft::LoggedConfig& logged) {
     if (member.role == Role::learner) learners |= bit(member);
     if (member.outgoing) outgoing |= bit(member);
   }
-  world_.record({.what = What::config,
-                 .node = static_cast<std::uint8_t>(node),
-                 .values = {logged.id.index.value, logged.config.joint() ? 1U : 0U, voters,
-                            outgoing, learners}});
+  world_.record(node, "goes by configuration {}: voters {:b}, outgoing {:b}, learners {:b}",
+                logged.id.index.value, voters, outgoing, learners);
 }
 
 void Operator::completed(std::size_t node, const raft::Completion& completion) {
   Request& request = at(completion.request);
-  world_.record({.what = What::completed,
-                 .node = static_cast<std::uint8_t>(node),
-                 .values = {completion.request.value & 0xffffffffU,
-                            static_cast<std::uint64_t>(completion.outcome),
-                            completion.id.index.value, completion.id.term.value}});
   if (request.ended) {
-    return world_.oracle().violate("one end for each request",
-                                   fmt::format("n{} ends a change or transfer again", node));
+    return world_.violate("one end for each request",
+                          fmt::format("n{} ends a change or transfer again", node + 1));
   }
   request.ended = true;
-  if (completion.outcome == raft::Outcome::refused) ++world_.counters().changes_refused;
+  if (completion.outcome == raft::Outcome::refused) world_.count(Site::change_or_transfer_refused);
   if (completion.outcome != raft::Outcome::committed) return;
   request.succeeded = true;
-  if (!request.change) {
-    ++world_.counters().transfers;
-    return;
-  }
-  ++world_.counters().changes;
+  if (!request.change) return world_.count(Site::leadership_transferred);
+  world_.count(Site::configuration_changed);
   request.done = completion.id;
   world_.oracle().acknowledged(node, completion.id, world_.replica(node).core());
   const auto [first, fresh] =
       followed_.try_emplace(request.expect, completion.request.value - first_request);
   if (fresh) return;
-  world_.oracle().violate(
-      "a change follows the configuration that it expects",
-      fmt::format("two changes that expected {} are done", request.expect.index.value));
+  world_.violate("a change follows the configuration that it expects",
+                 fmt::format("two changes that expected {} are done", request.expect.index.value));
 }
 
 // What was said to be done is what is committed there.
@@ -326,8 +306,8 @@ void Operator::check_done(const Request& request) {
   for (std::size_t i = 0; i < world_.nodes(); ++i) {
     for (const raft::LoggedConfig& logged : world_.replica(i).disk().view().configs()) {
       if (logged.id != request.done || logged.config == request.to) continue;
-      world_.oracle().violate("a change is what was asked for",
-                              fmt::format("entry {} differs", request.done.index.value));
+      world_.violate("a change is what was asked for",
+                     fmt::format("entry {} differs", request.done.index.value));
     }
   }
 }
@@ -338,4 +318,4 @@ void Operator::check_end() {
   }
 }
 
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

@@ -8,13 +8,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "node/raft/core.h"
-#include "tests/sim/dice.h"
 #include "tests/sim/core/world.h"
+#include "tests/sim/dice.h"
 
-namespace aspen::sim {
+namespace aspen::sim::core {
 
 class Operator {
  public:
@@ -34,11 +35,13 @@ class Operator {
   // As the driver of a leader does: members tell it their data directories, and it writes them
   // down.
   void bind_members(std::size_t leader);
-  void heal() noexcept { healed_ = true; }
   // Asks a leader to hand over. Whether a request has led to it, and whether it has ended.
   [[nodiscard]] raft::RequestId hand_over(std::size_t leader, NodeId to);
   enum class Outcome : std::uint8_t { open, done, failed };
   [[nodiscard]] Outcome outcome(raft::RequestId request) const;
+
+  // A node runs, or will run, under its old id without data that it has acknowledged.
+  [[nodiscard]] bool lost_data(NodeId id) const { return lost_ids_.contains(id); }
 
   // ---- what a node says
   void in_force(std::size_t node, const raft::LoggedConfig& config);
@@ -85,7 +88,7 @@ class Operator {
   std::array<std::uint64_t, nodes_max> incarnations_{};  // of disks
   std::array<bool, nodes_max> spent_{};                  // the id belongs to a disk that is lost
   std::map<LogId, std::size_t> followed_;                // expectation -> the change that was done
-  bool healed_ = false;
+  std::set<NodeId> lost_ids_;
 };
 
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

@@ -1,38 +1,27 @@
 // What must hold of all replicas together at every moment. It sees the disks' durable images, the
 // messages that leave, the ranges that are committed and applied; each check is a table written
 // once and compared ever after, or a comparison of hashes, so that the cost for an event is
-// constant. The first violation is kept.
+// constant.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string>
-#include <utility>
 #include <vector>
 
 #include "node/base/membership.h"
 #include "node/raft/core.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/core/model_disk.h"
 #include "tests/sim/core/model_state.h"
 #include "tests/sim/core/plan.h"
-#include "tests/sim/promises.h"
 
-namespace aspen::sim {
-
-// Whether the checks that look inside a replica at single messages (the order of disk and replies)
-// take part. Without them a mistake must show in what replicas or clients see.
-enum class Insight : std::uint8_t { full, outside };
+namespace aspen::sim::core {
 
 class Oracle {
  public:
-  Oracle(std::size_t nodes, Insight insight) : nodes_(nodes), insight_(insight) {}
-
-  void violate(const char* check, std::string text);
-  [[nodiscard]] Insight insight() const noexcept { return insight_; }
-  [[nodiscard]] bool violated() const noexcept { return violation_.has_value(); }
-  [[nodiscard]] const std::optional<Violation>& violation() const noexcept { return violation_; }
+  explicit Oracle(Cluster& cluster) : cluster_(cluster) {}
 
   // The disks, in the order of the nodes; they must outlive the oracle's use.
   void watch(std::size_t node, const ModelDisk* disk) { disks_[node] = disk; }
@@ -81,7 +70,6 @@ class Oracle {
     return committed_[index.value - 1].operation;
   }
   [[nodiscard]] Term term_at(Index index) const { return committed_[index.value - 1].term; }
-  [[nodiscard]] std::uint64_t elections() const noexcept { return leaders_.size(); }
 
  private:
   struct Committed {
@@ -105,11 +93,8 @@ class Oracle {
   // Of an entry that some log held once.
   [[nodiscard]] std::optional<std::uint64_t> chain_of(LogId id) const;
   void check_quorum(std::size_t node, Index index, std::uint64_t chain);
-  void sent_vote(std::size_t node, std::size_t peer, Term term);
 
-  std::size_t nodes_;
-  Insight insight_;
-  std::optional<Violation> violation_;
+  Cluster& cluster_;
   std::array<const ModelDisk*, nodes_max> disks_{};
   std::array<HardState, nodes_max> hard_states_{};
   std::array<PeerId, nodes_max> identities_{};
@@ -119,12 +104,10 @@ class Oracle {
   std::map<LogId, Config> configs_;  // that ever were in a log
   raft::LoggedConfig config_;
   std::array<Config, nodes_max> in_force_{};
-  std::map<std::pair<std::uint64_t, Term>, std::size_t> votes_sent_;  // (node, term) -> candidate
-  std::map<Term, std::size_t> leaders_;
   std::vector<Written> written_;                  // by index, the first term seen there
   std::map<LogId, std::uint64_t> written_other_;  // the other terms
   std::vector<Committed> committed_;              // by index - 1
   std::vector<std::uint64_t> digests_;            // by applied index
 };
 
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

@@ -3,55 +3,35 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
+#include <array>
 
 #include "node/base/assert.h"
 #include "tests/sim/dice.h"
 
-namespace aspen::sim {
+namespace aspen::sim::core {
 
 namespace {
 
-struct FamilyRange {
-  Time every_least;
-  Time every_most;
-  Time duration_least;
-  Time duration_most;
-};
-
-constexpr FamilyRange range_of(Family family) {
-  switch (family) {
-    case Family::crash_one:
-      return {second / 4, 30 * second, millisecond, 5 * second};
-    case Family::crash_many:
-      return {2 * second, 60 * second, millisecond, 5 * second};
-    case Family::crash_all:
-      return {3 * second, 60 * second, millisecond, second};
-    case Family::crash_armed:
-      return {second / 4, 30 * second, millisecond, 2 * second};
-    case Family::pause:
-      return {second, 30 * second, 100 * millisecond, 10 * second};
-    case Family::partition:
-      return {second / 3, 30 * second, 100 * millisecond, 10 * second};
-    case Family::disk_stall:
-      return {second / 2, 30 * second, 10 * millisecond, 5 * second};
-    case Family::disk_slow:
-      return {2 * second, 30 * second, 100 * millisecond, 20 * second};
-    case Family::link_hint:
-      return {second / 10, 10 * second, millisecond, millisecond};
-    case Family::campaign:
-    case Family::transfer:
-      return {second / 2, 30 * second, millisecond, millisecond};
-    case Family::membership:
-      return {second / 5, 10 * second, millisecond, millisecond};
-    case Family::disk_error:
-      return {second, 30 * second, millisecond, 2 * second};
-    case Family::lost_disk:
-    case Family::lost_end:
-      return {3 * second, 30 * second, 100 * millisecond, 5 * second};
-  }
-  ASPEN_UNREACHABLE();
-}
+constexpr auto fault_ranges = std::to_array<FaultRange>({
+    {Family::crash, second / 4, 30 * second, millisecond, 5 * second},
+    {Family::crash_many, 2 * second, 60 * second, millisecond, 5 * second},
+    {Family::crash_all, 3 * second, 60 * second, millisecond, second},
+    {Family::crash_in_turn, second / 4, 30 * second, millisecond, 2 * second},
+    {Family::pause, second, 30 * second, 100 * millisecond, 10 * second},
+    {Family::partition, second / 3, 30 * second, 100 * millisecond, 10 * second},
+    {Family::stall, second / 2, 30 * second, 10 * millisecond, 5 * second},
+    {Family::slow_disk, 2 * second, 30 * second, 100 * millisecond, 20 * second},
+    {Family::io_error, second, 30 * second, millisecond, 2 * second},
+    {Family::link_hint, second / 10, 10 * second},
+    {Family::campaign, second / 2, 30 * second},
+    {Family::transfer, second / 2, 30 * second},
+});
+// A member that has lost data is replaced by a change of the membership.
+constexpr auto membership_ranges = std::to_array<FaultRange>({
+    {Family::change_voters, second / 5, 10 * second},
+    {Family::lose_disk, 3 * second, 30 * second, 100 * millisecond, 5 * second},
+    {Family::lose_log_end, 3 * second, 30 * second, 100 * millisecond, 5 * second},
+});
 
 raft::Tuning draw_tuning(Dice& dice) {
   raft::Tuning t;
@@ -68,6 +48,10 @@ raft::Tuning draw_tuning(Dice& dice) {
   if (dice.percent(50)) t.window_appends = static_cast<std::uint32_t>(dice.log_uniform(1, 16));
   if (dice.percent(50)) t.uncommitted_bytes = dice.log_uniform(256, t.uncommitted_bytes);
   if (dice.percent(50)) t.tail_bytes = dice.percent(30) ? 0 : dice.log_uniform(64, t.tail_bytes);
+  // Less than one entry.
+  for (std::uint64_t* limit : {&t.append_bytes, &t.window_bytes, &t.uncommitted_bytes}) {
+    if (dice.percent(5)) *limit = dice.between(1, 20);
+  }
   return t;
 }
 
@@ -119,22 +103,6 @@ DriverPlan draw_driver(Dice& dice, Time election_min) {
   return d;
 }
 
-WorkloadPlan draw_workload(Dice& dice) {
-  WorkloadPlan w;
-  w.clients = dice.between(1, 8);
-  const std::uint64_t per_second = dice.log_uniform(5, 200);
-  w.think = w.clients * second / per_second;
-  w.timeout = dice.log_uniform(200 * millisecond, 5 * second);
-  w.read_percent = static_cast<std::uint32_t>(dice.between(5, 70));
-  w.cas_percent = static_cast<std::uint32_t>(dice.between(0, 30));
-  if (dice.percent(30)) {
-    w.payload_bytes = static_cast<std::uint32_t>(dice.log_uniform(16, 4096));
-  }
-  w.registers = dice.between(1, 5);
-  if (dice.percent(25)) w.burst = static_cast<std::uint32_t>(dice.log_uniform(1, 16));
-  return w;
-}
-
 // The node that executed Init owns the configuration alone at first, so it must survive the start.
 void draw_swarm(Plan& plan, const Prng& root) {
   Dice shape(root.split("shape"));
@@ -144,138 +112,67 @@ void draw_swarm(Plan& plan, const Prng& root) {
   Dice tuning(root.split("tuning"));
   plan.tuning = draw_tuning(tuning);
   ASPEN_ASSERT(plan.tuning.validate().has_value());
-  const Time election_min = plan.tuning.election_ticks_min * tick_period;
+  const Time election_min = plan.election_timeout = plan.tuning.election_ticks_min * tick_period;
   Dice network(root.split("plan.network"));
   plan.network = draw_network(network, election_min);
   Dice disk(root.split("plan.disk"));
   plan.disk = draw_disk(disk, election_min);
   Dice driver(root.split("plan.driver"));
   plan.driver = draw_driver(driver, election_min);
-  Dice workload(root.split("plan.workload"));
-  plan.workload = draw_workload(workload);
+  plan.workload = draw_workload(root);
+  plan.workload.think *= 2;  // runs are twice as long as those of whole nodes
+  if (shape.percent(25)) plan.burst = shape.log_uniform(1, 16);
   Dice snapshots(root.split("plan.snapshots"));
   plan.snapshots.transfer = snapshots.log_uniform(millisecond, 3 * second);
   if (snapshots.percent(50)) {
     plan.snapshots.fail_percent = static_cast<std::uint32_t>(snapshots.between(1, 50));
   }
   if (snapshots.percent(30)) plan.snapshots.permit_percent = 20;
-  for (std::size_t i = 0; i < families; ++i) {
-    Dice dice(root.split("plan.fault", i));
-    if (plan.profile == Profile::swarm && dice.percent(50)) continue;
-    const FamilyRange range = range_of(static_cast<Family>(i));
-    plan.faults[i] = {dice.log_uniform(range.every_least, range.every_most),
-                      dice.log_uniform(range.duration_least, range.duration_most)};
+  if (plan.enables(Family::change_voters, root)) {
+    plan.nodes = std::min(plan.nodes, nodes_max - 1);
+    plan.spares = std::min(nodes_max - plan.nodes, shape.between(1, 3));
+    plan.draw_faults(root, membership_ranges, SIZE_MAX);
   }
-  plan.members = plan.nodes;
-  plan.keep_disks_unless_replaced();
-  if (plan.changes_members()) {
-    plan.members = std::min(plan.members, nodes_max - 1);
-    plan.nodes = std::min(nodes_max, plan.members + shape.between(1, 3));
+  plan.draw_faults(root, fault_ranges, SIZE_MAX);
+  // A leader that is cut off grows a log that conflicts with its successor's.
+  for (Fault& fault : plan.faults) {
+    if (fault.family == Family::partition) fault.node = the_leader;
   }
 }
 
 }  // namespace
 
-const char* to_string(Family family) {
-  constexpr std::array<const char*, families> names{
-      "crash one",  "crash many", "crash all", "crash armed", "pause",
-      "partition",  "disk stall", "disk slow", "link hint",   "campaign",
-      "membership", "transfer",   "lost disk", "disk error",  "lost end"};
-  return names[static_cast<std::size_t>(family)];
-}
-
-Plan draw_plan(std::uint64_t seed, Profile profile, Time horizon) {
-  Plan plan;
-  plan.seed = seed;
-  plan.profile = profile;
-  plan.horizon = horizon;
-  if (profile == Profile::calm) {
-    plan.workload.think = plan.workload.clients * second / 200;
-    return plan;
-  }
-  draw_swarm(plan, Prng(seed));
-  return plan;
-}
-
-void leave_out(Plan& plan, Families out) {
-  for (std::size_t i = 0; i < families; ++i) {
-    if (((out >> i) & 1U) != 0) plan.faults[i] = {};
-  }
-  plan.keep_disks_unless_replaced();
-}
-
-std::string to_names(Families set) {
-  std::string text;
-  for (std::size_t i = 0; i < families; ++i) {
-    if (((set >> i) & 1U) == 0) continue;
-    if (!text.empty()) text += ',';
-    text += to_string(static_cast<Family>(i));
-  }
-  std::replace(text.begin(), text.end(), ' ', '-');
-  return text;
-}
-
-std::optional<Families> parse_families(std::string_view names) {
-  Families set = 0;
-  while (!names.empty()) {
-    const std::size_t comma = std::min(names.find(','), names.size());
-    const std::string_view name = names.substr(0, comma);
-    names.remove_prefix(std::min(comma + 1, names.size()));
-    bool known = false;
-    for (std::size_t i = 0; i < families; ++i) {
-      if (to_names(Families{1} << i) != name) continue;
-      set |= Families{1} << i;
-      known = true;
-    }
-    if (!known) return std::nullopt;
-  }
-  return set;
+Plan::Plan(const RunOptions& options) : sim::Plan(options) {
+  election_timeout = tuning.election_ticks_min * tick_period;
+  if (profile != Profile::calm) draw_swarm(*this, Prng(options.seed).split("plan"));
+  workload.registers_only = true;
 }
 
 std::string describe(const Plan& plan) {
-  std::string text;
-  auto out = std::back_inserter(text);
-  const auto& t = plan.tuning;
-  fmt::format_to(out, "seed {}, profile {}: {} of {} nodes{}, {:.0f} s\n", plan.seed,
-                 profiles[plan.profile], plan.members, plan.nodes,
-                 plan.initialised_by_one ? ", initialised by one" : "",
-                 static_cast<double>(plan.horizon) / second);
-  fmt::format_to(
-      out, "  tuning    election {} ticks, heartbeat {}, append {} B, window {} B / {}, ",
-      t.election_ticks_min, t.heartbeat_ticks, t.append_bytes, t.window_bytes, t.window_appends);
-  fmt::format_to(out, "uncommitted {} B, tail {} B, purge by {}, keep {}, promote at {}\n",
-                 t.uncommitted_bytes, t.tail_bytes, t.purge_entries, t.keep_entries,
-                 t.promotion_lag);
-  const auto& s = plan.snapshots;
-  fmt::format_to(out, "  snapshots take {} us, fail {} %, permit {} %\n", s.transfer,
-                 s.fail_percent, s.permit_percent);
-  const auto& n = plan.network;
-  fmt::format_to(out,
-                 "  network   delay {} + {} us, loss {} ppm, twice {} ppm, tail {} ppm to {} us, ",
-                 n.delay_least, n.delay_mean, n.loss_ppm, n.duplicate_ppm, n.tail_ppm, n.tail);
-  fmt::format_to(out, "skew {}, {}{}\n", n.skew, n.ordered ? "ordered" : "unordered",
-                 n.encoded ? ", encoded" : "");
-  const auto& d = plan.driver;
-  fmt::format_to(out, "  disk      {} us, {}, torn {} %\n", plan.disk.latency,
-                 plan.disk.merged ? "merged" : "one by one", plan.disk.torn_percent);
-  fmt::format_to(out,
-                 "  driver    turn {} us, apply {} us, state every {} us, completion + {} us, ",
-                 d.turn, d.apply, d.state_every, d.completion_late);
-  fmt::format_to(out, "durable twice {} ppm, append late {} ppm, short {} ppm, clock skew {} ppm, ",
-                 d.durable_twice_ppm, d.append_late_ppm, d.append_short_ppm, d.tick_skew_ppm);
-  fmt::format_to(out, "purge {} %\n", d.purge_percent);
-  const auto& w = plan.workload;
-  fmt::format_to(out,
-                 "  workload  {} clients, think {} us, timeout {} us, reads {} %, swaps {} %, ",
-                 w.clients, w.think, w.timeout, w.read_percent, w.cas_percent);
-  fmt::format_to(out, "padding {} B, {} registers, bursts {}\n", w.payload_bytes, w.registers,
-                 w.burst);
-  for (std::size_t i = 0; i < families; ++i) {
-    if (plan.faults[i].every == 0) continue;
-    fmt::format_to(out, "  fault     {} every {} us for {} us\n", to_string(static_cast<Family>(i)),
-                   plan.faults[i].every, plan.faults[i].duration);
-  }
-  return text;
+  const raft::Tuning& t = plan.tuning;
+  const SnapshotPlan& s = plan.snapshots;
+  const NetworkPlan& n = plan.network;
+  const DriverPlan& d = plan.driver;
+  return plan.describe(
+      fmt::format(
+          "  tuning    heartbeat {} ticks, append {} B, window {} B / {}, uncommitted {} B, "
+          "tail {} B, purge by {}, keep {}, promote at {}\n",
+          t.heartbeat_ticks, t.append_bytes, t.window_bytes, t.window_appends, t.uncommitted_bytes,
+          t.tail_bytes, t.purge_entries, t.keep_entries, t.promotion_lag) +
+      fmt::format("  snapshots take {} us, fail {} %, permit {} %\n", s.transfer, s.fail_percent,
+                  s.permit_percent) +
+      fmt::format("  network   delay {} + {} us, loss {} ppm, twice {} ppm, tail {} ppm to {} us, "
+                  "skew {}, {}{}\n",
+                  n.delay_least, n.delay_mean, n.loss_ppm, n.duplicate_ppm, n.tail_ppm, n.tail,
+                  n.skew, n.ordered ? "ordered" : "unordered", n.encoded ? ", encoded" : "") +
+      fmt::format("  disk      {} us, {}, torn {} %\n", plan.disk.latency,
+                  plan.disk.merged ? "merged" : "one by one", plan.disk.torn_percent) +
+      fmt::format("  driver    turn {} us, apply {} us, state every {} us, completion + {} us, "
+                  "durable twice {} ppm, append late {} ppm, short {} ppm, clock skew {} ppm, "
+                  "purge {} %, bursts {}{}\n",
+                  d.turn, d.apply, d.state_every, d.completion_late, d.durable_twice_ppm,
+                  d.append_late_ppm, d.append_short_ppm, d.tick_skew_ppm, d.purge_percent,
+                  plan.burst, plan.initialised_by_one ? ", initialised by one" : ""));
 }
 
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

@@ -6,12 +6,11 @@
 #include <utility>
 
 #include "node/base/assert.h"
-#include "tests/sim/core/holders.h"
+#include "tests/sim/core/clients.h"
+#include "tests/sim/core/level.h"
 #include "tests/sim/core/operator.h"
-#include "tests/sim/core/slips.h"
-#include "tests/sim/core/workload.h"
 
-namespace aspen::sim {
+namespace aspen::sim::core {
 
 namespace {
 
@@ -45,7 +44,7 @@ void Replica::boot() {
   const bool beyond = state_durable_.applied > disk_.durable().last();
   if (end_lost_ && beyond && !slips(Slip::lost_end_accepted)) return;
   if (!end_lost_) world_.oracle().booted(node_, state_durable_.applied);
-  if (world_.oracle().violated()) return;
+  if (world_.violated()) return;
   state_ = state_durable_;
   raft::BootState state = disk_.durable().recover();
   state.self = self_;
@@ -56,18 +55,16 @@ void Replica::boot() {
 }
 
 void Replica::begin(raft::BootState boot) {
-  world_.record({.what = What::booted,
-                 .node = static_cast<std::uint8_t>(node_),
-                 .values = {boot.hard_state.term.value, boot.last.value, boot.purged.index.value,
-                            boot.applied.value}});
+  world_.count(Total::node_starts);
+  world_.record(node_, "boots: term {}, last {}, purged {}, applied {}", boot.hard_state.term.value,
+                boot.last.value, boot.purged.index.value, boot.applied.value);
   core_.emplace(std::move(boot));
   soft_ = core_->soft();
   durable_ = {};
   commit_ = state_.applied;
   applying_ = {};
-  lease_clock_ = {};
-  schedule(world_.now() + dice_.below(tick_period_), Task::tick);
-  schedule(world_.now() + dice_.below(world_.plan().driver.state_every) + 1, Task::state_durable);
+  schedule(dice_.below(tick_period_), [this] { on_tick(); });
+  schedule(dice_.below(world_.plan().driver.state_every) + 1, [this] { on_state_durable(); });
 }
 
 // A crash between the switch of the state and the reset of the log leaves a state that the log does
@@ -89,7 +86,6 @@ void Replica::wipe(const PeerId& self) {
   disk_ = ModelDisk(world_.plan().disk, Dice(world_.stream("disk", node_ + nodes_max * ++boots_)));
   state_ = state_durable_ = {};
   snapshot_ = {};
-  history_from_ = kv::compact_revision_initial;
   end_lost_ = false;
   world_.oracle().identify(node_, self);
 }
@@ -112,11 +108,10 @@ void Replica::crash() {
   const auto loss = disk_.crash();
   // The state store may have written more than it told.
   if (dice_.percent(30)) state_durable_ = state_;
-  world_.record({.what = What::crashed,
-                 .node = static_cast<std::uint8_t>(node_),
-                 .values = {loss.kept, loss.waiting, state_durable_.applied.value}});
-  ++world_.counters().crashes;
-  if (loss.kept < loss.waiting) ++world_.counters().crashes_with_loss;
+  world_.record(node_, "crashes: {} of {} LogIo kept, applied {}", loss.kept, loss.waiting,
+                state_durable_.applied.value);
+  world_.count(Site::crash);
+  if (loss.kept < loss.waiting) world_.count(Site::crash_with_loss);
   world_.oracle().disk_changed(node_);
   core_.reset();
   soft_ = {};
@@ -125,10 +120,8 @@ void Replica::crash() {
   new_config_.reset();
   for (auto& lane : lanes_) lane.clear();
   parked_.clear();
-  late_.clear();
   reads_.clear();
-  lease_news_.clear();
-  end_watches();
+  world_.workload().on_node_end(node_);
   turn_due_ = false;
   paused_ = false;
   armed_ = CrashPoint::none;
@@ -137,33 +130,49 @@ void Replica::crash() {
 bool Replica::crash_at(CrashPoint point) {
   if (armed_ != point || world_.healed()) return false;
   crash();
-  restart_after(world_.plan().rate(Family::crash_armed).duration);
+  restart_after(down_);
   return true;
 }
 
-void Replica::restart_after(Time mean) {
+void Replica::restart_after(Time down) {
   ASPEN_ASSERT(!up());
-  world_.schedule(world_.now() + dice_.exponential(mean) + 1, Task::restart, node_, boots_);
+  world_.schedule(down, [this, boots = boots_] {
+    if (!up() && boots_ == boots) boot();
+  });
+}
+
+void Replica::arm(CrashPoint point, Time down) noexcept {
+  armed_ = point;
+  down_ = down;
+}
+
+void Replica::fail_sync(Time down) noexcept {
+  disk_.fail_sync();
+  down_ = down;
 }
 
 void Replica::pause(Time duration) {
   if (!running()) return;
   paused_ = true;
-  world_.record(
-      {.what = What::paused, .node = static_cast<std::uint8_t>(node_), .values = {duration}});
-  schedule(world_.now() + duration, Task::resume);
+  world_.count(Site::paused);
+  schedule(duration, [this] { resume(); });
+}
+
+void Replica::resume() {
+  if (!std::exchange(paused_, false)) return;
+  world_.record(node_, "goes on");
+  if (applying_) on_apply_done();
+  if (!up()) return;
+  start_disk();
+  turn();
 }
 
 void Replica::heal() {
   tick_period_ = tick_period;
   armed_ = CrashPoint::none;
   disk_.heal();
-  if (up() && disk_.busy()) schedule(world_.now(), Task::disk_done, ++writes_started_);
-  if (up() && paused_) on(Task::resume, boots_, 0);
-}
-
-void Replica::schedule(Time at, Task task, std::uint64_t argument) {
-  world_.schedule(at, task, node_ + 8 * std::uint64_t{boots_}, argument);
+  if (up() && disk_.busy()) await_disk(0);
+  resume();
 }
 
 // ---- inputs
@@ -173,7 +182,8 @@ void Replica::receive(const PeerId& from, raft::Message message) {
 }
 
 void Replica::tell(raft::Input input) {
-  if (up()) enqueue(Lane::proposals, std::move(input));
+  const bool campaigns = std::holds_alternative<raft::Campaign>(input);
+  enqueue(campaigns ? Lane::messages : Lane::proposals, std::move(input));
 }
 
 void Replica::propose(std::uint64_t operation, Bytes payload) {
@@ -192,56 +202,8 @@ void Replica::link(std::size_t peer, bool is_up) {
 void Replica::peer_down(std::size_t peer) {
   if (!up()) return;
   const NodeId id = world_.replica(peer).self().id;
-  if (id == soft_.leader) ++world_.counters().leaders_reported_down;
+  if (id == soft_.leader) world_.count(Site::leader_reported_down);
   enqueue(Lane::messages, raft::PeerDown{id});
-}
-
-void Replica::campaign() {
-  if (up()) enqueue(Lane::messages, raft::Campaign{});
-}
-
-void Replica::on(Task task, std::uint32_t boot, std::uint64_t argument) {
-  if (!up() || boot != boots_) return;
-  switch (task) {
-    case Task::tick:
-      return on_tick();
-    case Task::turn:
-      return turn();
-    case Task::disk_done:
-      if (argument == writes_started_) on_disk_done();
-      return;
-    case Task::durable:
-      return enqueue(Lane::disk, raft::LogDurable{raft::IoId(argument)});
-    case Task::apply_done:
-      return on_apply_done();
-    case Task::state_durable:
-      return on_state_durable();
-    case Task::late_append:
-      return send_append(late_[argument].to, late_[argument].spec);
-    case Task::page:
-      return on_page();
-    case Task::resume:
-      if (!paused_) return;
-      paused_ = false;
-      world_.record({.what = What::resumed, .node = static_cast<std::uint8_t>(node_)});
-      if (applying_) on_apply_done();
-      if (!up()) return;
-      start_disk();
-      read_for_watches();
-      return turn();
-    case Task::deliver:
-    case Task::restart:
-    case Task::client:
-    case Task::holder:
-    case Task::watcher:
-    case Task::fault:
-    case Task::fault_end:
-    case Task::peer_down:
-    case Task::snapshot_here:
-    case Task::snapshot_end:
-      break;
-  }
-  ASPEN_UNREACHABLE();
 }
 
 void Replica::enqueue(Lane lane, raft::Input input) {
@@ -253,11 +215,11 @@ void Replica::enqueue(Lane lane, raft::Input input) {
   const Time delay = world_.plan().driver.turn;
   if (delay == 0) return turn();
   turn_due_ = true;
-  schedule(world_.now() + dice_.exponential(delay) + 1, Task::turn);
+  schedule(dice_.exponential(delay) + 1, [this] { turn(); });
 }
 
 void Replica::on_tick() {
-  schedule(world_.now() + tick_period_, Task::tick);
+  schedule(tick_period_, [this] { on_tick(); });
   if (!paused_) enqueue(Lane::messages, raft::Tick{});
   const bool leads = up() && !paused_ && soft_.role == raft::RoleState::leader;
   if (leads && world_.plan().changes_members()) world_.operators().bind_members(node_);
@@ -267,7 +229,7 @@ void Replica::on_tick() {
 
 void Replica::turn() {
   turn_due_ = false;
-  if (paused_ || world_.oracle().violated()) return;
+  if (paused_ || world_.violated()) return;
   raft::IoId durable = durable_;
   for (const raft::Input& input : lanes_[static_cast<std::size_t>(Lane::disk)]) {
     if (const auto* done = std::get_if<raft::LogDurable>(&input)) {
@@ -277,18 +239,15 @@ void Replica::turn() {
   if (durable > durable_) on_durable(durable);
   if (!up()) return;
   for (auto& lane : lanes_) {
-    world_.counters().inputs += lane.size();
-    for (raft::Input& input : lane) {
-      const bool ticks = std::holds_alternative<raft::Tick>(input);
-      if (mind_leases(input)) step(std::move(input));
-      if (ticks) say_lease_time();
-    }
+    world_.count(Site::steps_of_cores, lane.size());
+    for (raft::Input& input : lane) step(std::move(input));
     lane.clear();
   }
   raft::Effects effects = core_->flush();
   core_->invariants();
   if (effects.config) world_.operators().in_force(node_, *effects.config);
   if (effects.config) new_config_ = *effects.config;
+  check_rollbacks(effects.rollbacks);
   act(effects);
   // A leader whose disk hangs goes by what it has in memory alone.
   if (!up() || !new_config_ || core_->metrics().last != disk_.view().last_id()) return;
@@ -320,17 +279,16 @@ void Replica::act(raft::Effects& effects) {
   }
   if (effects.commit.through > effects.commit.after) on_commit(effects.commit);
   for (const raft::ReadGrant& grant : effects.reads) {
-    world_.record({.what = What::granted,
-                   .node = static_cast<std::uint8_t>(node_),
-                   .values = {grant.request.value, grant.index.value}});
-    world_.workload().granted(grant.request.value, grant.index);
+    world_.workload().granted(node_, grant);
     reads_.push_back({grant.index, grant.request.value});
   }
   serve_reads();
   for (const raft::Completion& completion : effects.completions) {
-    if (Holders::is_own(completion.request)) {
-      world_.holders().completed(completion);
-    } else if (Operator::is_own(completion.request)) {
+    constexpr std::array outcomes{"committed", "refused", "overwritten", "unknown"};
+    world_.record(node_, "completes {}: {} {}.{}", completion.request.value,
+                  outcomes.at(static_cast<std::size_t>(completion.outcome)),
+                  completion.id.term.value, completion.id.index.value);
+    if (Operator::is_own(completion.request)) {
       world_.operators().completed(node_, completion);
     } else {
       world_.workload().completed(node_, completion);
@@ -344,13 +302,11 @@ void Replica::act(raft::Effects& effects) {
 
 void Replica::on_soft(const raft::SoftState& soft) {
   const bool elected = soft.role == raft::RoleState::leader && soft_.role != soft.role;
-  if (soft.removed && !soft_.removed) ++world_.counters().removed;
-  note_leadership(soft);
+  if (soft.removed && !soft_.removed) world_.count(Site::removal_learned);
   soft_ = soft;
-  world_.record(
-      {.what = What::role,
-       .node = static_cast<std::uint8_t>(node_),
-       .values = {static_cast<std::uint64_t>(soft.role), soft.term.value, soft.leader.value}});
+  constexpr std::array roles{"follower", "pre-candidate", "candidate", "leader"};
+  world_.record(node_, "is {} in term {}, leader id {}",
+                roles.at(static_cast<std::size_t>(soft.role)), soft.term.value, soft.leader.value);
   if (!elected) return;
   elected_commit_ = core_->metrics().commit.index;
   world_.oracle().became_leader(node_, soft.term);
@@ -360,23 +316,22 @@ void Replica::on_soft(const raft::SoftState& soft) {
 // Thesis 3.6.2: what a leader learns to be committed by counting ends with an entry of its term.
 void Replica::check_leader_commit() {
   const Index commit = core_->metrics().commit.index;
-  if (world_.oracle().insight() == Insight::outside) return;
+  if (world_.options().outside) return;
   if (commit == elected_commit_ || core_->term_at(commit) == soft_.term) return;
   if (commit <= disk_.view().purged().index) return;
-  world_.oracle().violate(
+  world_.violate(
       "a leader counts entries of its own term (P5)",
-      fmt::format("n{} leads in term {} and commits {} of term {}", node_, soft_.term.value,
+      fmt::format("n{} leads in term {} and commits {} of term {}", node_ + 1, soft_.term.value,
                   commit.value, core_->term_at(commit).value_or(Term()).value));
 }
 
 void Replica::purge(Index through) {
   if (through <= disk_.view().purged().index) return;
   if (!dice_.percent(world_.plan().driver.purge_percent)) return;
-  world_.record(
-      {.what = What::purged, .node = static_cast<std::uint8_t>(node_), .values = {through.value}});
+  world_.record(node_, "purges to {}", through.value);
   world_.oracle().purged(node_, through, state_durable_.applied);
-  if (world_.oracle().violated()) return;
-  ++world_.counters().purges;
+  if (world_.violated()) return;
+  world_.count(Site::log_purged);
   disk_.purge(through);
   start_disk();
 }
@@ -385,16 +340,14 @@ void Replica::purge(Index through) {
 
 void Replica::submit(const raft::LogIo& io) {
   const auto& append = io.append;
-  world_.record({.what = What::io,
-                 .node = static_cast<std::uint8_t>(node_),
-                 .values = {io.id.value, io.truncate_from ? io.truncate_from->value : 0,
-                            io.hard_state ? io.hard_state->term.value : 0,
-                            append.empty() ? 0 : append.front().id.index.value,
-                            append.empty() ? 0 : append.back().id.index.value}});
+  world_.record(node_, "LogIo {}: truncate from {}, hard state term {}, {} entries to {}",
+                io.id.value, io.truncate_from.value_or(Index()).value,
+                io.hard_state ? io.hard_state->term.value : 0, append.size(),
+                append.empty() ? 0 : append.back().id.index.value);
   if (io.truncate_from && *io.truncate_from <= commit_) {
-    return world_.oracle().violate("truncation stays above the commit index",
-                                   fmt::format("n{} truncates from {}, it committed {}", node_,
-                                               io.truncate_from->value, commit_.value));
+    return world_.violate("truncation stays above the commit index",
+                          fmt::format("n{} truncates from {}, it committed {}", node_ + 1,
+                                      io.truncate_from->value, commit_.value));
   }
   if (io.reset) ASPEN_ASSERT(io.reset->id == state_.id() || io.reset->id.index < state_.applied);
   check_change(append);
@@ -405,33 +358,35 @@ void Replica::submit(const raft::LogIo& io) {
 
 void Replica::start_disk() {
   if (paused_) return;
-  if (const auto done = disk_.start(world_.now())) {
-    schedule(*done, Task::disk_done, ++writes_started_);
-  }
+  if (const auto done = disk_.start(world_.now())) await_disk(*done - world_.now());
+}
+
+void Replica::await_disk(Time delay) {
+  schedule(delay, [this, write = ++writes_started_] {
+    if (write == writes_started_) on_disk_done();
+  });
 }
 
 void Replica::on_disk_done() {
   // What of it is on the disk nobody knows, and no later sync will tell.
   if (disk_.fails() && !slips(Slip::sync_error_ignored)) {
     crash();
-    return restart_after(world_.plan().rate(Family::disk_error).duration);
+    return restart_after(down_);
   }
   raft::IoId last = disk_.finish();
   if (slips(Slip::completion_out_of_order) && disk_.newest()) last = disk_.newest();
   world_.oracle().disk_changed(node_);
   const LogImage& durable = disk_.durable();
-  world_.record({.what = What::durable,
-                 .node = static_cast<std::uint8_t>(node_),
-                 .values = {last.value, durable.hard_state.term.value, durable.last().value}});
+  world_.record(node_, "LogIo {} durable, term {}, last {}", last.value,
+                durable.hard_state.term.value, durable.last().value);
   if (crash_at(CrashPoint::at_durable)) return;
   start_disk();
   if (!last) return;
   const DriverPlan& driver = world_.plan().driver;
-  if (dice_.ppm(driver.durable_twice_ppm)) {
-    schedule(world_.now() + dice_.exponential(tick_period_), Task::durable, last.value);
-  }
-  if (driver.completion_late == 0) return enqueue(Lane::disk, raft::LogDurable{last});
-  schedule(world_.now() + dice_.below(driver.completion_late) + 1, Task::durable, last.value);
+  const auto complete = [this, last] { enqueue(Lane::disk, raft::LogDurable{last}); };
+  if (dice_.ppm(driver.durable_twice_ppm)) schedule(dice_.exponential(tick_period_), complete);
+  if (driver.completion_late == 0) return complete();
+  schedule(dice_.below(driver.completion_late) + 1, complete);
 }
 
 void Replica::on_durable(raft::IoId io) {
@@ -459,9 +414,8 @@ void Replica::dispatch_send(raft::Send& send) {
   const auto& spec = std::get<raft::AppendSpec>(send.what);
   ASPEN_ASSERT(spec.lo <= spec.hi && spec.prev.index + 1 == spec.lo);
   if (!dice_.ppm(world_.plan().driver.append_late_ppm)) return send_append(send.to, spec);
-  late_.push_back({send.to, spec});
-  schedule(world_.now() + dice_.exponential(2 * tick_period_) + 1, Task::late_append,
-           late_.size() - 1);
+  schedule(dice_.exponential(2 * tick_period_) + 1,
+           [this, to = send.to, spec] { send_append(to, spec); });
 }
 
 void Replica::send_append(const PeerId& to, const raft::AppendSpec& spec) {
@@ -478,4 +432,4 @@ void Replica::send_append(const PeerId& to, const raft::AppendSpec& spec) {
   world_.send(node_, to, std::move(append));
 }
 
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

@@ -5,20 +5,16 @@
 
 #include <array>
 #include <cstdint>
-#include <deque>
-#include <functional>
 #include <optional>
 #include <vector>
 
 #include "node/raft/core.h"
-#include "node/replica/state/lease_clock.h"
-#include "node/replica/watches/watches.h"
-#include "tests/sim/dice.h"
 #include "tests/sim/core/model_disk.h"
 #include "tests/sim/core/model_state.h"
 #include "tests/sim/core/world.h"
+#include "tests/sim/dice.h"
 
-namespace aspen::sim {
+namespace aspen::sim::core {
 
 // Places at which an armed replica crashes.
 enum class CrashPoint : std::uint8_t {
@@ -47,7 +43,11 @@ class Replica {
   // Precondition: up.
   void crash();
   void pause(Time duration);
-  void arm(CrashPoint point) noexcept { armed_ = point; }
+  // It boots then, unless it has booted before. Precondition: down.
+  void restart_after(Time down);
+  // It crashes when it gets there, or when the sync under way or the next one fails.
+  void arm(CrashPoint point, Time down) noexcept;
+  void fail_sync(Time down) noexcept;
   void heal();
   // Its disk is lost: it is another node, under this name. Precondition: down.
   void wipe(const PeerId& self);
@@ -75,11 +75,6 @@ class Replica {
   void read(std::uint64_t operation);
   void link(std::size_t peer, bool up);
   void peer_down(std::size_t peer);
-  void campaign();
-  // Requests of clients that watch here. Precondition: running.
-  void ask_watches(const std::function<void(replica::Watches&)>& request);
-  // An event of its own. Those of a former boot are dropped.
-  void on(Task task, std::uint32_t boot, std::uint64_t argument);
 
  private:
   enum class Lane : std::uint8_t { disk, messages, reads, proposals };
@@ -88,7 +83,15 @@ class Replica {
     std::uint64_t operation;
   };
 
-  void schedule(Time at, Task task, std::uint64_t argument = 0);
+  // An event of this boot.
+  template <class Event>
+  void schedule(Time delay, Event event) {
+    world_.schedule(delay, [this, boot = boots_, event] {
+      if (up() && boot == boots_) event();
+    });
+  }
+  void resume();
+  void await_disk(Time delay);
   void enqueue(Lane lane, raft::Input input);
   void turn();
   void act(raft::Effects& effects);
@@ -96,11 +99,12 @@ class Replica {
   void step(raft::Input input);
   void step_transfer_result(raft::SnapshotSent sent);
   void check_tick();
+  void check_contact(const raft::Input& input);
+  void check_rollbacks(const std::vector<raft::Rollback>& rollbacks);
   void check_change(const std::vector<Entry>& append);
   void submit(const raft::LogIo& io);
   void open_state();
   void begin(raft::BootState boot);
-  void restart_after(Time mean);
   void start_disk();
   void on_disk_done();
   void on_durable(raft::IoId io);
@@ -110,6 +114,7 @@ class Replica {
   void start_apply();
   void on_apply_done();
   void serve_reads();
+  void tell_applied();
   void on_state_durable();
   void on_tick();
   void purge(Index through);
@@ -117,21 +122,6 @@ class Replica {
   void check_leader_commit();
   // True if it crashed here.
   bool crash_at(CrashPoint point);
-
-  // ---- replica_clients.cc
-  [[nodiscard]] Instant clock() const noexcept;
-  void tell_applied();
-  void note_leadership(const raft::SoftState& soft);
-  // What an input means for leases. False: a command that the core does not get.
-  [[nodiscard]] bool mind_leases(raft::Input& input);
-  // Writes the time of leases into a command of theirs, if this node leads. False: it cannot yet.
-  [[nodiscard]] bool stamp(raft::Propose& propose);
-  void say_lease_time();
-  void tell_watches(Changes changes);
-  void read_for_watches();
-  void on_page();
-  [[nodiscard]] Result<kv::History> read_history(replica::Watches::Page page) const;
-  void end_watches();
 
   World& world_;
   std::size_t node_;
@@ -149,32 +139,20 @@ class Replica {
   std::uint32_t boots_ = 0;
   bool paused_ = false;
   CrashPoint armed_ = CrashPoint::none;
+  Time down_ = 0;                   // after the crash that a fault has prepared
+  std::uint32_t silent_ticks_ = 0;  // as a leader, since the last message
   Time tick_period_;
 
   std::array<std::vector<raft::Input>, 4> lanes_;
   bool turn_due_ = false;
-  std::uint64_t writes_started_ = 0;  // of the disk; an end of another one is stale
-  raft::IoId durable_;                // told to the core
-  std::vector<raft::Send> parked_;    // until the disk is done
-  struct LateAppend {
-    PeerId to;
-    raft::AppendSpec spec;
-  };
-  std::vector<LateAppend> late_;
+  std::uint64_t writes_started_ = 0;              // of the disk; an end of another one is stale
+  raft::IoId durable_;                            // told to the core
+  std::vector<raft::Send> parked_;                // until the disk is done
   std::optional<raft::LoggedConfig> new_config_;  // in force, and not looked at yet
   Index elected_commit_;                          // the commit index when it became the leader
   Index commit_;                                  // end of the last range
   Index applying_;                                // end of the range being applied, 0 if none
   std::vector<WaitingRead> reads_;
-
-  replica::LeaseClock lease_clock_;
-  std::deque<replica::LeaseNews> lease_news_;   // one for each raft::Applied in its lane
-  std::vector<Change> changes_;                 // of the range applied last
-  std::optional<replica::Watches> watches_;     // since somebody watched here
-  std::optional<replica::Watches::Page> page_;  // is being read
-  bool page_due_ = false;
-  // What the own disk holds: a snapshot may bring the state without its history.
-  kv::Revision history_from_ = kv::compact_revision_initial;
 };
 
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

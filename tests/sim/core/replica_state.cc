@@ -4,30 +4,26 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
-#include "tests/sim/core/holders.h"
+#include "tests/sim/core/clients.h"
+#include "tests/sim/core/level.h"
 #include "tests/sim/core/replica.h"
-#include "tests/sim/core/slips.h"
-#include "tests/sim/core/workload.h"
 
-namespace aspen::sim {
+namespace aspen::sim::core {
 
 void Replica::on_commit(const raft::CommitRange& range) {
-  world_.record({.what = What::commit,
-                 .node = static_cast<std::uint8_t>(node_),
-                 .values = {range.after.value, range.through.value}});
+  world_.record(node_, "commits ({}, {}]", range.after.value, range.through.value);
   if (range.after != commit_) {
-    return world_.oracle().violate(
-        "commit ranges follow one another",
-        fmt::format("n{} commits ({}, {}] after {}", node_, range.after.value, range.through.value,
-                    commit_.value));
+    return world_.violate("commit ranges follow one another",
+                          fmt::format("n{} commits ({}, {}] after {}", node_ + 1, range.after.value,
+                                      range.through.value, commit_.value));
   }
   const LogImage& log = disk_.view();
   for (const Entry& entry : range.entries) {
     const Slot* slot = log.at(entry.id.index);
     if (slot != nullptr && slot->entry == entry) continue;
-    return world_.oracle().violate(
-        "commit range is in the log",
-        fmt::format("n{} commits an entry {} that is not in its log", node_, entry.id.index.value));
+    return world_.violate("commit range is in the log",
+                          fmt::format("n{} commits an entry {} that is not in its log", node_ + 1,
+                                      entry.id.index.value));
   }
   commit_ = range.through;
   const Index known = world_.oracle().committed_last();
@@ -43,34 +39,34 @@ void Replica::start_apply() {
   if (applying_ || commit_ == state_.applied) return;
   applying_ = commit_;
   const Time latency = dice_.exponential(world_.plan().driver.apply) + 1;
-  schedule(world_.now() + latency, Task::apply_done);
+  schedule(latency, [this] { on_apply_done(); });
 }
 
 void Replica::on_apply_done() {
-  if (paused_ || !applying_ || world_.oracle().violated()) return;
-  changes_.clear();
+  if (paused_ || !applying_ || world_.violated()) return;
   while (state_.applied < applying_) {
     const Slot* slot = disk_.view().at(state_.applied + 1);
     if (slot == nullptr) {
-      return world_.oracle().violate(
+      return world_.violate(
           "log kept for the state (P9)",
-          fmt::format("n{} cannot apply {}", node_, state_.applied.value + 1));
+          fmt::format("n{} cannot apply {}", node_ + 1, state_.applied.value + 1));
     }
-    const auto result = state_.apply(slot->entry, slot->chain, changes_);
+    const auto result = state_.apply(slot->entry, slot->chain);
     world_.oracle().applied(node_, state_);
     if (result) world_.workload().applied(node_, slot->entry, *result);
   }
   applying_ = {};
-  world_.holders().changed(world_.revisions().add(changes_));
-  world_.record({.what = What::applied,
-                 .node = static_cast<std::uint8_t>(node_),
-                 .values = {state_.applied.value, state_durable_.applied.value}});
+  world_.record(node_, "applied {}, durable {}", state_.applied.value,
+                state_durable_.applied.value);
   if (crash_at(CrashPoint::at_apply)) return;
-  if (!changes_.empty()) tell_watches(changes_);
   world_.workload().answer_writes(node_, state_.applied);
   serve_reads();
   start_apply();
   tell_applied();
+}
+
+void Replica::tell_applied() {
+  enqueue(Lane::disk, raft::Applied{state_.applied, state_durable_.applied});
 }
 
 void Replica::serve_reads() {
@@ -92,38 +88,34 @@ void Replica::install(std::size_t place, const raft::SnapshotMeta& meta, const M
     return world_.snapshot_ended(place, raft::SnapshotResult::installed);
   }
   if (meta.config != state.config) {
-    return world_.oracle().violate(
+    return world_.violate(
         "a snapshot carries the configuration at its entry",
-        fmt::format("n{} gets the one of {} with a state at {}, whose is of {}", node_,
+        fmt::format("n{} gets the one of {} with a state at {}, whose is of {}", node_ + 1,
                     meta.config.id.index.value, state.applied.value, state.config.id.index.value));
   }
   const auto failed = raft::SnapshotResult::failed;
   if (crash_at(CrashPoint::snapshot_staged)) return world_.snapshot_ended(place, failed);
   state_ = state_durable_ = state;
   snapshot_ = meta.id.index;
-  if (dice_.percent(50)) history_from_ = state.revision + 1;
   world_.oracle().state_durable(node_, meta.id.index);
   applying_ = {};
   commit_ = std::max(commit_, meta.id.index);
-  ++world_.counters().snapshots;
-  world_.record({.what = What::installed,
-                 .node = static_cast<std::uint8_t>(node_),
-                 .values = {meta.id.index.value, meta.id.term.value}});
+  world_.count(Site::snapshot_installed);
+  world_.record(node_, "switches to a snapshot at {}.{}", meta.id.term.value, meta.id.index.value);
   world_.oracle().applied(node_, state_);
-  if (world_.oracle().violated()) return;
+  if (world_.violated()) return;
   if (crash_at(CrashPoint::snapshot_switched)) return world_.snapshot_ended(place, failed);
   raft::SnapshotMeta told = meta;
   if (slips(Slip::snapshot_renumbers_config)) told.config.id = meta.id;
   enqueue(Lane::disk, raft::SnapshotInstalled{std::move(told)});
   if (!up()) return world_.snapshot_ended(place, failed);
-  tell_watches({});
   serve_reads();
   start_apply();
   world_.snapshot_ended(place, raft::SnapshotResult::installed);
 }
 
 void Replica::on_state_durable() {
-  schedule(world_.now() + world_.plan().driver.state_every, Task::state_durable);
+  schedule(world_.plan().driver.state_every, [this] { on_state_durable(); });
   if (paused_ || state_durable_.applied == state_.applied) return;
   state_durable_ = state_;
   if (crash_at(CrashPoint::at_state)) return;
@@ -134,4 +126,4 @@ void Replica::on_state_durable() {
   tell_applied();
 }
 
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

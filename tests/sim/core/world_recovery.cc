@@ -5,19 +5,18 @@
 
 #include "node/base/assert.h"
 #include "node/base/membership.h"
+#include "tests/sim/core/clients.h"
 #include "tests/sim/core/operator.h"
 #include "tests/sim/core/replica.h"
-#include "tests/sim/core/watchers.h"
-#include "tests/sim/core/workload.h"
 #include "tests/sim/core/world.h"
 
-namespace aspen::sim {
+namespace aspen::sim::core {
 
 // A majority that is whole has to make progress even if somebody else can only hear, or only be
 // heard: an old leader that nobody answers must not hold up the others.
 void World::leave_one_outside(Dice& dice) {
   if (nodes() < 3 || plan_.changes_members()) return;
-  const std::size_t one = dice.percent(60) ? leader() : dice.below(nodes());
+  const std::size_t one = dice.percent(60) ? leader_or_first() : dice.below(nodes());
   // Those inside need not know the membership yet, and then they cannot elect.
   std::size_t informed = 0;
   for (std::size_t i = 0; i < nodes(); ++i) {
@@ -25,16 +24,12 @@ void World::leave_one_outside(Dice& dice) {
   }
   if (informed <= nodes() / 2) return;
   outside_ = 1U << one;
-  constexpr std::array shapes{CutShape::leader_sends_only, CutShape::leader_hears_only};
-  const std::uint64_t spared = dice.below(shapes.size() + 1);
-  for (std::size_t shape = 0; shape < shapes.size(); ++shape) {
-    if (shape == spared) continue;
-    const Cut cut = draw_cut(shapes[shape], nodes(), one, dice);
-    for (std::size_t i = 0; i < nodes_max; ++i) {
-      outside_cut_[i] = static_cast<std::uint8_t>(outside_cut_[i] | cut[i]);
-    }
+  const std::uint64_t how = dice.below(3);
+  for (std::size_t i = 0; i < nodes(); ++i) {
+    if (how != 0) outside_cut_[one] |= static_cast<std::uint8_t>(1U << i);
+    if (how != 1) outside_cut_[i] |= static_cast<std::uint8_t>(1U << one);
   }
-  network_.add(outside_cut_);
+  cut(outside_cut_);
 }
 
 LogId World::log_of(std::size_t node) const {
@@ -49,7 +44,7 @@ bool World::leave_a_bridge(Dice& dice) {
   for (auto& replica : replicas_) {
     if (replica->up()) replica->crash();
   }
-  for (Flight& flight : flights_) flight.to = nobody;
+  ++epoch_;
   const std::size_t dead_first = dice.below(nodes());
   const std::size_t dead = (nodes() - 1) / 2;
   std::vector<std::size_t> alive;
@@ -74,7 +69,7 @@ bool World::leave_a_bridge(Dice& dice) {
       outside_cut_[j] = static_cast<std::uint8_t>(outside_cut_[j] | (1U << node));
     }
   }
-  network_.add(outside_cut_);
+  cut(outside_cut_);
   return true;
 }
 
@@ -104,14 +99,14 @@ bool World::all_bound() const {
 
 // Nothing is left open: no joint configuration, no transfer.
 bool World::at_rest() const {
-  const std::size_t who = leader();
+  const std::size_t who = leader_or_first();
   if (replicas_[who]->soft().role != raft::RoleState::leader) return false;
   const raft::Metrics metrics = replicas_[who]->core().metrics();
   return !metrics.joint && !metrics.transfer_to && metrics.config.index <= metrics.commit.index;
 }
 
 bool World::all_equal() const {
-  const std::size_t who = leader();
+  const std::size_t who = leader_or_first();
   // One that was removed does not count, nor is anybody equal as long as nobody leads.
   if (replicas_[who]->soft().role != raft::RoleState::leader || !belongs(who)) return false;
   if (!all_bound()) return false;
@@ -141,11 +136,11 @@ std::uint64_t World::progress() const {
 bool World::recovers(Time bound, const std::function<bool()>& condition) {
   constexpr int extensions_max = 8;
   const Time election = plan_.election_max();
-  if (run_until(std::max(bound, now_), condition)) return true;
-  ++counters_.late_recoveries;
-  for (int i = 0; i < extensions_max && !oracle_.violated(); ++i) {
+  if (run_until(bound, condition)) return true;
+  if (!violated()) count(Total::late_recoveries);
+  for (int i = 0; i < extensions_max && !violated(); ++i) {
     const std::uint64_t before = progress();
-    if (run_until(now_ + 5 * election, condition)) return true;
+    if (run_until(now() + 5 * election, condition)) return true;
     if (progress() == before) return false;
   }
   return false;
@@ -153,39 +148,38 @@ bool World::recovers(Time bound, const std::function<bool()>& condition) {
 
 void World::check_recovery() {
   // However long logs are.
-  const std::function<bool()> led = [this] { return has_leader(); };
-  const Time from = now_;
+  const auto has_one = [this] { return has_leader(); };
+  const Time from = now();
   const Time election = plan_.election_max();
-  if (!run_until(from + 10 * election, led)) {
-    oracle_.violate("a leader within 10 election timeouts after all healed", "there is none");
+  if (!run_until(from + 10 * election, has_one)) {
+    violate("a leader within 10 election timeouts after all healed", "there is none");
   }
   if (!recovers(from + 20 * election, [this] { return workload_->all_wrote(); })) {
-    oracle_.violate("a write of each client within 20 election timeouts after all healed",
-                    "a client has none");
+    violate("a write of each client within 20 election timeouts after all healed",
+            "a client has none");
   }
   if (!recovers(from + 30 * election, [this] { return at_rest(); })) {
-    oracle_.violate("no change and no transfer stays open after all healed", "one does");
+    violate("no change and no transfer stays open after all healed", "one does");
   }
   workload_->stop();
   check_equal();
-  if (oracle_.violated()) return;
+  if (violated()) return;
   if (outside_ != 0) {
-    network_.remove(outside_cut_);
+    join(outside_cut_);
     outside_ = 0;
     check_equal();
   }
-  if (!oracle_.violated()) check_transfer();
-  if (!oracle_.violated()) check_leases_and_watches();
-  if (!oracle_.violated()) check_equal();
+  if (!violated()) check_transfer();
+  if (!violated()) check_equal();
+  if (!violated()) check_idle();
 }
 
 // Where all is well a leader can hand over. An attempt is given up after an election timeout, which
 // a slow disk may take: a few are made.
 void World::check_transfer() {
   constexpr int attempts_max = 10;
-  const std::function<bool()> violated = [this] { return oracle_.violated(); };
   for (int attempt = 0; attempt < attempts_max; ++attempt) {
-    const std::size_t from = leader();
+    const std::size_t from = leader_or_first();
     NodeId to;
     for (const Member& member : oracle_.config().members) {
       const std::size_t place = place_of(member.peer.id);
@@ -195,41 +189,57 @@ void World::check_transfer() {
     if (!to) return;  // there is nobody else
     const raft::RequestId id = operator_->hand_over(from, to);
     const std::function<bool()> ended = [this, id] {
-      return operator_->outcome(id) != Operator::Outcome::open || oracle_.violated();
+      return operator_->outcome(id) != Operator::Outcome::open;
     };
-    static_cast<void>(run_until(now_ + 4 * plan_.election_max(), ended));
+    run_until(now() + 4 * plan_.election_max(), ended);
     if (operator_->outcome(id) == Operator::Outcome::done) return;
     // Who was cut off until now is heard soon.
-    static_cast<void>(run_until(now_ + plan_.election_max(), violated));
+    run_for(plan_.election_max());
     static_cast<void>(
-        recovers(now_ + 10 * plan_.election_max(), [this] { return has_leader() && at_rest(); }));
+        recovers(now() + 10 * plan_.election_max(), [this] { return has_leader() && at_rest(); }));
   }
-  oracle_.violate("a leader can hand over after all healed",
-                  fmt::format("{} attempts led to nothing", attempts_max));
+  violate("a leader can hand over after all healed",
+          fmt::format("{} attempts led to nothing", attempts_max));
 }
 
-// Nobody renews a lease any more, and nothing happens but that they end.
-void World::check_leases_and_watches() {
-  const auto ended = [this] { return has_leader() && replicas_[leader()]->state().leases.none(); };
-  if (!recovers(now_ + lease_time_max + 10 * plan_.election_max(), ended)) {
-    return oracle_.violate("each lease ends after all healed", "one is left");
+bool World::idle() const {
+  if (!all_equal()) return false;
+  for (std::size_t i = 0; i < nodes(); ++i) {
+    if (!belongs(i)) continue;
+    const raft::Metrics metrics = replicas_[i]->core().metrics();
+    if (metrics.uncommitted_bytes != 0 || metrics.reads_pending != 0) return false;
+    for (const raft::PeerMetrics& peer : metrics.peers) {
+      const std::size_t place = place_of(peer.peer.id);
+      if (!belongs(place) || replicas_[place]->self() != peer.peer) continue;
+      if (peer.match != metrics.last.index || peer.in_flight_bytes != 0) return false;
+    }
   }
-  if (!recovers(now_ + 10 * second, [this] { return watchers_->all_told(); })) {
-    oracle_.violate("watchers catch up after recovery", watchers_->standing());
+  return true;
+}
+
+// Without clients and faults, nothing stays pending and the leader stays.
+void World::check_idle() {
+  if (!recovers(now() + 10 * plan_.election_max(), [this] { return idle(); })) {
+    return violate("nothing is pending after all healed", "a read, a proposal or an append is");
+  }
+  const auto deposed = [this, term = led(), who = leader()] {
+    return led() != term || leader() != who;
+  };
+  if (run_until(now() + 3 * plan_.election_max(), deposed)) {
+    violate("a healthy leader is not deposed", "it was");
   }
 }
 
 void World::check_equal() {
-  if (!recovers(now_ + 20 * plan_.election_max(), [this] { return all_equal(); })) {
+  if (!recovers(now() + 20 * plan_.election_max(), [this] { return all_equal(); })) {
     std::string text;
     for (std::size_t i = 0; i < replicas_.size(); ++i) {
-      text +=
-          fmt::format("n{}: log {}, applied {}; ", i, replicas_[i]->disk().durable().last().value,
-                      replicas_[i]->state().applied.value);
+      text += fmt::format("n{}: log {}, applied {}; ", i + 1,
+                          replicas_[i]->disk().durable().last().value,
+                          replicas_[i]->state().applied.value);
     }
-    oracle_.violate(
-        all_bound() ? "all nodes equal after all healed" : "all members bound after all healed",
-        text);
+    violate(all_bound() ? "all nodes equal after all healed" : "all members bound after all healed",
+            text);
   }
 }
 
@@ -237,11 +247,11 @@ void World::check_end() {
   record_cores();
   for (const auto& replica : replicas_) {
     const std::size_t node = place_of(replica->self().id);
-    if (!belongs(node) || replica->state() == replicas_[leader()]->state()) continue;
-    oracle_.violate("all nodes equal after all healed", "the states differ");
+    if (!belongs(node) || replica->state() == replicas_[leader_or_first()]->state()) continue;
+    violate("all nodes equal after all healed", "the states differ");
   }
   workload_->check_end();
   operator_->check_end();
 }
 
-}  // namespace aspen::sim
+}  // namespace aspen::sim::core

@@ -21,11 +21,8 @@ namespace {
 
 class Scenario {
  public:
-  explicit Scenario(const Plan& plan) : world(plan, {}, {}) {}
+  Scenario(const Plan& plan, const RunOptions& options) : world(plan, options) {}
 
-  void run_for(Time time) {
-    world.run_until(world.now() + time, [] { return false; });
-  }
   Host& follower(std::size_t number) { return world.host((leader + 1 + number) % world.nodes()); }
   const std::string& leader_name() { return world.host(leader).name(); }
 
@@ -58,7 +55,7 @@ class Scenario {
   }
 
   void expect_same_term() {
-    run_for(4 * second);
+    world.run_for(4 * second);
     for (std::size_t i = 0; i < world.nodes(); ++i) {
       EXPECT_EQ(world.host(i).view().raft.soft.term, term);
     }
@@ -72,16 +69,17 @@ class Scenario {
 void for_each_scenario(const std::function<void(Scenario&)>& script, std::uint64_t first_seed = 1) {
   for (std::uint64_t seed = first_seed; seed < first_seed + 8; ++seed) {
     SCOPED_TRACE(seed);
-    Plan plan = draw_plan(seed, Profile::calm, second);
+    const RunOptions options{seed, Profile::calm, second};
+    Plan plan(options);
     plan.nodes = seed % 2 == 0 ? 3 : 5;
-    Scenario s(plan);
+    Scenario s(plan, options);
     const Report report = s.world.run([&] {
-      s.run_for(2 * second + Dice(s.world.stream("scenario")).below(second));
+      s.world.run_for(2 * second + Dice(s.world.stream("scenario")).below(second));
       s.leader = s.world.leader().value();
       s.term = s.world.led();
       script(s);
     });
-    ASSERT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
+    ASSERT_FALSE(report.failed()) << report.violation();
   }
 }
 
@@ -100,14 +98,14 @@ TEST(NodeFailover, RequestsResumeWithin300MsOfTheLeadersDeath) {
         EXPECT_LT(*grant, *write + slack);
       });
     }
-    s.run_for(2 * second);
+    s.world.run_for(2 * second);
   });
 }
 
 TEST(NodeFailover, PowerLossTakesTheElectionTimeout) {
   for_each_scenario([](Scenario& s) {
     s.world.host(s.leader).crash(contract::Crash::power, 5 * second);
-    s.run_for(800 * millisecond);
+    s.world.run_for(800 * millisecond);
     EXPECT_EQ(s.follower(0).view().raft.soft.term, s.term);
     EXPECT_TRUE(
         s.world.run_until(s.world.now() + 4 * second, [&] { return s.world.led() > s.term; }));
@@ -120,17 +118,17 @@ TEST(NodeFailover, LiveLeaderBehindARejectingFirewallIsReplacedSafely) {
   for_each_scenario([](Scenario& s) {
     s.firewall(s.world.nodes() - 1, Scenario::Direction::both);
     const auto write = s.put(s.follower(0));
-    s.run_for(500 * millisecond);
+    s.world.run_for(500 * millisecond);
     EXPECT_LT(*write, 300 * millisecond);
     EXPECT_TRUE(s.world.host(s.leader).leads());
-    s.run_for(8 * second);
+    s.world.run_for(8 * second);
   });
 }
 
 TEST(NodeFailover, FirewallAroundAMinorityBeginsNoTerm) {
   for_each_scenario([](Scenario& s) {
     s.firewall(s.world.nodes() / 2, Scenario::Direction::both);
-    s.run_for(300 * millisecond);
+    s.world.run_for(300 * millisecond);
     EXPECT_EQ(s.follower(0).view().raft.soft.leader, NodeId());
     s.expect_same_term();
   });
@@ -148,9 +146,9 @@ TEST(NodeFailover, ResetsAndAShortCutBeginNoTerm) {
     for (std::size_t i = 0; i + 1 < s.world.nodes(); ++i) {
       s.world.network().cut(s.follower(i).name(), s.leader_name());
     }
-    s.run_for(20 * millisecond);
+    s.world.run_for(20 * millisecond);
     s.world.network().part({s.leader_name()});
-    s.run_for(600 * millisecond);
+    s.world.run_for(600 * millisecond);
     s.world.network().open_all();
     s.expect_same_term();
   });
@@ -183,7 +181,7 @@ TEST(NodeRepair, StatusOfADamagedMemberCoversTheWritesThatItAnswered) {
       host.pipeline().submit(std::move(request), context(), [answered](auto&& reply) {
         if (reply) *answered = std::max(*answered, reply->header.revision);
       });
-      s.run_for(2 * millisecond);
+      s.world.run_for(2 * millisecond);
       pipeline::RequestContext status = context();
       status.operation = pipeline::find_operation("etcdserverpb.Maintenance", "Status");
       const bool under_repair = host.pipeline().health().member.corrupt;
@@ -194,7 +192,7 @@ TEST(NodeRepair, StatusOfADamagedMemberCoversTheWritesThatItAnswered) {
       };
       host.pipeline().submit(pipeline::GetStatus{}, status, check);
     }
-    s.run_for(4 * second);
+    s.world.run_for(4 * second);
   };
   for_each_scenario(script, 13);  // some of these seeds leave an answered write unreported
   EXPECT_GT(*answers_under_repair, 0U);
@@ -209,7 +207,7 @@ TEST(NodeRepair, MemberListAndAlarmsCarryNoStaleRevision) {
     host.damage_state(dice);
     for (int i = 0; i < 300; ++i) {
       s.put(s.world.host(s.leader));
-      s.run_for(2 * millisecond);
+      s.world.run_for(2 * millisecond);
       if (!host.pipeline().health().member.corrupt) continue;
       const kv::Revision committed = s.world.host(s.leader).view().revision;
       const auto check = [without_revision, committed](auto&& reply) {
@@ -221,7 +219,7 @@ TEST(NodeRepair, MemberListAndAlarmsCarryNoStaleRevision) {
       host.pipeline().submit(pipeline::ListMembers{}, context, check);
       host.pipeline().submit(pipeline::ListAlarms{}, context, check);
     }
-    s.run_for(4 * second);
+    s.world.run_for(4 * second);
   });
   EXPECT_GT(*without_revision, 0U);
 }

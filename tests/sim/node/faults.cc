@@ -1,7 +1,5 @@
 #include "tests/sim/node/faults.h"
 
-#include <algorithm>
-
 #include "node/base/assert.h"
 #include "tests/sim/node/laggard.h"
 #include "tests/sim/node/operator.h"
@@ -23,68 +21,19 @@ constexpr Time slow_for = 8 * second;
 // Less than what makes a link count as broken.
 constexpr Time swing_delay_max = 600 * millisecond;
 
-void cut_one(Cut& cut, std::size_t from, std::size_t to) {
-  if (from != to) cut[from] = static_cast<std::uint8_t>(cut[from] | (1U << to));
-}
-
 }  // namespace
 
-// Isolation of one, two sides, a bridge between them, a ring, one way out or in of a node, a pair,
-// and anything.
-Cut draw_cut(std::size_t nodes, std::size_t leader, Dice& dice) {
-  Cut cut{};
-  const std::uint64_t shape = dice.below(8);
-  const std::size_t one = dice.percent(50) ? leader : dice.below(nodes);
-  const std::uint64_t sides = dice.next();
-  for (std::size_t from = 0; from < nodes; ++from) {
-    for (std::size_t to = 0; to < nodes; ++to) {
-      const bool split = ((sides >> from) & 1U) != ((sides >> to) & 1U);
-      const std::size_t apart = (from + nodes - to) % nodes;
-      const bool neighbours = apart == 1 || apart == nodes - 1;
-      const bool pair =
-          (from == one && to == (one + 1) % nodes) || (to == one && from == (one + 1) % nodes);
-      const std::array<bool, 8> shapes{from == one || to == one,
-                                       split,
-                                       split && from != one && to != one,
-                                       !neighbours,
-                                       from == one,
-                                       to == one,
-                                       pair,
-                                       dice.percent(30)};
-      if (shapes[shape]) cut_one(cut, from, to);
-    }
-  }
-  return cut;
-}
+Faults::Faults(World& world) : FaultSchedule(world), world_(world) {}
 
-void Faults::start() {
-  const std::vector<Fault>& faults = world_.plan().faults;
-  for (std::size_t i = 0; i < faults.size(); ++i) {
-    if (world_.reduction().faults.contains(i)) continue;
-    world_.after(faults[i].at, [this, i] {
-      if (!over_) happen(world_.plan().faults[i]);
-    });
-  }
-}
-
-void Faults::happen(const Fault& fault) {
-  const std::size_t nodes = world_.nodes();
-  const std::size_t node =
-      fault.node == the_leader ? world_.leader().value_or(fault.peer) : fault.node;
-  const std::size_t peer = fault.peer == node ? (node + 1) % nodes : fault.peer;
-  ++world_.counters().faults;
-  world_.trace(node, "FAULT " + describe(fault));
-  Dice dice{Prng(fault.detail)};
+void Faults::inject(const Fault& fault, std::size_t node, std::size_t peer, Dice& dice) {
   Host& host = world_.host(node);
   switch (fault.family) {
     case Family::reset:
     case Family::corrupt:
     case Family::slow_link:
       return strike_pair(fault, node, peer);
-    case Family::partition:
-      return partition(fault, node, dice);
     case Family::firewall:
-      return firewall(draw_cut(nodes, node, dice), fault.duration);
+      return firewall(draw_cut(world_.nodes(), node, dice), fault.duration);
     case Family::crash:
       return host.crash(dice.percent(50) ? contract::Crash::power : contract::Crash::process,
                         fault.duration);
@@ -130,6 +79,10 @@ void Faults::happen(const Fault& fault) {
     case Family::full_disk:
     case Family::io_error:
       return strike_disk(fault, node);
+    case Family::partition:
+    case Family::link_hint:
+    case Family::campaign:
+      break;
   }
   ASPEN_UNREACHABLE();
 }
@@ -140,11 +93,11 @@ void Faults::strike_pair(const Fault& fault, std::size_t node, std::size_t peer)
   const std::string& from = world_.host(node).name();
   const std::string& to = world_.host(peer).name();
   if (fault.family == Family::reset) {
-    world_.coverage().hit(Site::link_reset);
+    world_.count(Site::link_reset);
     return world_.network().cut(from, to);
   }
   if (fault.family == Family::corrupt) {
-    world_.coverage().hit(Site::bytes_corrupted);
+    world_.count(Site::bytes_corrupted);
     return world_.network().corrupt_next(from, to);
   }
   const Time most = world_.plan().election_timeout * 2;
@@ -221,7 +174,7 @@ void Faults::hollow_majority(Dice& dice) {
   }
   world_.after(stall, [this, leads = *leader] {
     if (over_) return;
-    world_.coverage().hit(Site::hollow_majority);
+    world_.count(Site::hollow_majority);
     for (std::size_t i = 0; i < world_.nodes(); ++i) {
       const bool led = i == leads;
       world_.host(i).crash(led ? contract::Crash::process : contract::Crash::power,
@@ -241,66 +194,26 @@ void Faults::crash_some(const Fault& fault, Dice& dice) {
     if (!struck) continue;
     world_.host(i).crash(dark ? contract::Crash::power : contract::Crash::process, down);
   }
-  if (all) world_.coverage().hit(Site::crash_of_all);
-}
-
-// ---- partitions
-
-void Faults::partition(const Fault& fault, std::size_t node, Dice& dice) {
-  world_.coverage().hit(Site::partitioned);
-  Lasting lasting{draw_cut(world_.nodes(), node, dice), false, world_.now() + fault.duration, 0,
-                  dice};
-  if (dice.percent(25)) lasting.flap = dice.log_uniform(10 * millisecond, 2 * second);
-  cuts_.push_back(lasting);
-  toggle(cuts_.size() - 1);
+  if (all) world_.count(Site::crash_of_all);
 }
 
 // Live nodes look down to those whose dials are rejected. Where two firewalls overlap, the first to
 // end opens the way.
 void Faults::firewall(const Cut& cut, Time duration) {
-  world_.coverage().hit(Site::connections_rejected);
-  for (std::size_t i = 0; i < world_.nodes(); ++i) {
-    for (std::size_t j = 0; j < world_.nodes(); ++j) {
-      if (((cut[i] >> j) & 1U) == 0) continue;
-      const std::string& from = world_.host(i).name();
-      const std::string& to = world_.host(j).name();
-      world_.network().reject(from, to);
-      world_.network().cut(from, to);
-      world_.after(duration, [this, from, to] { world_.network().admit(from, to); });
-    }
-  }
-}
-
-void Faults::toggle(std::size_t place) {
-  if (over_) return;
-  Lasting& lasting = cuts_[place];
-  const bool ends = world_.now() >= lasting.until;
-  const bool close = !ends && !lasting.closed;
-  if (close != lasting.closed) apply(lasting.cut, close);
-  lasting.closed = close;
-  if (ends) return;
-  Time wait = lasting.until - world_.now();
-  if (lasting.flap != 0) wait = std::min(wait, lasting.dice.exponential(lasting.flap) + 1);
-  world_.after(wait, [this, place] { toggle(place); });
-}
-
-void Faults::apply(const Cut& cut, bool closed) {
-  for (std::size_t from = 0; from < world_.nodes(); ++from) {
-    for (std::size_t to = 0; to < world_.nodes(); ++to) {
-      if (((cut[from] >> to) & 1U) == 0) continue;
-      closed ? world_.cut(from, to) : world_.join(from, to);
-    }
-  }
+  world_.count(Site::connections_rejected);
+  for_each_link(cut, [this, duration](std::size_t i, std::size_t j) {
+    const std::string& from = world_.host(i).name();
+    const std::string& to = world_.host(j).name();
+    world_.network().reject(from, to);
+    world_.network().cut(from, to);
+    world_.after(duration, [this, from, to] { world_.network().admit(from, to); });
+  });
 }
 
 void Faults::heal() {
-  over_ = true;
   world_.transfers().heal();
   world_.laggard().heal();
-  for (Lasting& lasting : cuts_) {
-    if (lasting.closed) apply(lasting.cut, false);
-    lasting.closed = false;
-  }
+  FaultSchedule::heal();
   for (std::size_t from = 0; from < world_.nodes(); ++from) {
     for (std::size_t to = 0; to < world_.nodes(); ++to) {
       if (from == to) continue;

@@ -13,14 +13,11 @@
 #include "node/kv/request.h"
 #include "node/kv/snapshot.h"
 #include "tests/contract/memory_state_store.h"
+#include "tests/sim/workload.h"
 
 namespace aspen::sim::node {
 
-using kv::Revision;
-
-// An attempt of a client's write; each writes values of its own, from which its number is read.
-using AttemptId = std::uint64_t;
-
+// The value that an attempt writes, from which its number can be read.
 [[nodiscard]] std::string value_of(AttemptId attempt, std::size_t padding_bytes);
 // What clients write whose writes are no attempts, and how it counts.
 inline constexpr const char* foreign_value = "foreign_attempt";

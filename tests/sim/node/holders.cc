@@ -80,7 +80,7 @@ void Holders::attach(std::size_t holder) {
           world_.trace(0, fmt::format("lease {} has no key: {}", own.lease, done.error().what));
         if (lost && world_.now() < own.held_until) return violate(own, "ended before its time");
         if (!done) return begin_later(holder, lease_pause);
-        world_.coverage().hit(Site::lease_held);
+        world_.count(Site::lease_held);
         world_.trace(0, fmt::format("lease {} holds {} s", own.lease, own.ttl_s));
         renew_later(holder);
         look(holder);
@@ -109,12 +109,12 @@ void Holders::renew(std::size_t holder) {
         Holder& own = holders_[holder];
         if (own.turn != turn || stopped_) return;
         if (renewed && renewed->body.ttl_s == 0) {
-          world_.coverage().hit(Site::lease_not_renewed);
+          world_.count(Site::lease_not_renewed);
           if (world_.now() < own.held_until) violate(own, "was not there before its time was over");
           return;
         }
         if (renewed) {
-          world_.coverage().hit(Site::lease_renewed);
+          world_.count(Site::lease_renewed);
           own.held_until =
               std::max(own.held_until, asked + static_cast<Time>(renewed->body.ttl_s) * second);
         }
@@ -128,7 +128,7 @@ void Holders::look(std::size_t holder) {
     if (h.turn != turn || stopped_) return;
     if (is_there(h.key)) return look(holder);
     if (world_.now() < h.held_until) return violate(h, "lost its key before its time was over");
-    world_.coverage().hit(Site::lease_ended);
+    world_.count(Site::lease_ended);
     begin_later(holder, lease_pause);
   });
 }

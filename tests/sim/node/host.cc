@@ -9,12 +9,12 @@
 #include "node/kv/read_state.h"
 #include "node/storage/data_directory/data_directory.h"
 #include "node/storage/wal/segment_log.h"
+#include "tests/sim/node/clients.h"
 #include "tests/sim/node/host_process.h"
-#include "tests/sim/node/slips.h"
+#include "tests/sim/node/level.h"
 #include "tests/sim/node/tenants.h"
 #include "tests/sim/node/transfers.h"
 #include "tests/sim/node/watchers.h"
-#include "tests/sim/node/workload.h"
 #include "tests/sim/node/world.h"
 
 namespace aspen::sim::node {
@@ -71,7 +71,7 @@ void Host::start() {
   ASPEN_ASSERT(process_ == nullptr);
   set_dark(Dark::no);
   ++boots_;
-  ++world_.counters().boots;
+  world_.count(Total::node_starts);
   started_at_ = world_.now();
   replicas_started_ = 0;
   actor_killed_ = false;
@@ -84,7 +84,7 @@ void Host::start() {
   failed_reads_ = disk_->files.failed_reads();
   if (crash_again_ > 0 && !healed_) {
     --crash_again_;
-    world_.coverage().hit(Site::crash_in_recovery);
+    world_.count(Site::crash_in_recovery);
     crash_at_io(1 + crash_prng_.below(recovery_calls_max), millisecond);
   }
   if (begin() && world_.plan().disk.flush_every != 0) flush_sometimes();
@@ -110,7 +110,7 @@ bool Host::begin() {
 void Host::take_identity(const Identity& identity) {
   const Incarnation& self = identity.self.incarnation;
   if (!disk_->of.empty() && disk_->of != self) {
-    world_.coverage().hit(Site::removed_moved_aside);
+    world_.count(Site::removed_moved_aside);
     insert_state();
   }
   disk_->of = self;
@@ -126,7 +126,7 @@ Result<std::shared_ptr<LogStore>> Host::open_log(const Identity& identity) {
     if (!damage.file.empty()) world_.trace(number_, storage::wal::describe(damage));
     return tl::unexpected<Error>(opened.error());
   }
-  if ((*opened)->recovered().purged.index.value > 0) world_.coverage().hit(Site::log_purged);
+  if ((*opened)->recovered().purged.index.value > 0) world_.count(Site::log_purged);
   return std::shared_ptr<LogStore>(std::move(*opened));
 }
 
@@ -161,7 +161,7 @@ void Host::spawn() {
   options.seed = entropy_.u64();
   options.on_failure = [](const actor::FailureEvent&) {};  // injected faults cause many
   options.on_give_up = [this](const Error& error) {
-    world_.coverage().hit(Site::ended_by_supervision);
+    world_.count(Site::ended_by_supervision);
     if (error.code == Code::unavailable && disk_hangs_beyond_stop_deadline()) actor_killed_ = true;
     end_itself(error);
   };
@@ -194,12 +194,12 @@ pipeline::Pipeline& Host::pipeline() noexcept {
 
 void Host::crash(contract::Crash kind, Time down) {
   if (!up() || ending_) return;
-  if (leads()) world_.coverage().hit(Site::leader_crashed);
-  if (!world_.initialised()) world_.coverage().hit(Site::crash_in_init);
+  if (leads()) world_.count(Site::leader_crashed);
+  if (!world_.initialised()) world_.count(Site::crash_in_init);
   if (boots_ > 1 && world_.now() - started_at_ < 100 * millisecond) {
-    world_.coverage().hit(Site::crash_while_recovering);
+    world_.count(Site::crash_while_recovering);
   }
-  if (kind == contract::Crash::power) world_.coverage().hit(Site::crash_by_power);
+  if (kind == contract::Crash::power) world_.count(Site::crash_by_power);
   end_process(kind);
   start_after(down);
 }
@@ -210,7 +210,7 @@ void Host::crash_after(std::uint64_t turns, Time down) {
     world_.after(0, [this, down, life] {
       if (life != boots_ || !up()) return;
       if (healed_) return process_->system->resume();
-      world_.coverage().hit(Site::crash_in_turn);
+      world_.count(Site::crash_in_turn);
       const bool power = crash_prng_.chance(1, 2);
       crash(power ? contract::Crash::power : contract::Crash::process, down);
     });
@@ -222,7 +222,7 @@ void Host::crash_at_io(std::uint64_t calls, Time down) {
   down_after_end_ = down;
   disk_->files.crash_at(disk_->files.operations() + calls);
   disk_->files.on_crash([this, life = boots_] {
-    world_.coverage().hit(Site::crash_at_io);
+    world_.count(Site::crash_at_io);
     if (process_->system != nullptr) process_->system->pause();
     world_.after(0, [this, life] {
       if (life != boots_ || !up()) return;
@@ -284,13 +284,13 @@ void Host::end_itself(const Error& error) {
   // A new node that cannot keep its identity.
   const bool full = error.code == Code::no_space && was_full_lately();
   if (full) {
-    world_.coverage().hit(Site::ended_by_full_disk);
+    world_.count(Site::ended_by_full_disk);
   } else if (io_fault_struck()) {
-    world_.coverage().hit(Site::ended_by_io_error);
+    world_.count(Site::ended_by_io_error);
   } else if (error.code == Code::corrupt && disk_->state->rotten()) {
-    world_.coverage().hit(Site::ended_without_sound_member);
+    world_.count(Site::ended_without_sound_member);
   } else if (end_lost_) {
-    world_.coverage().hit(Site::end_of_log_lost);
+    world_.count(Site::end_of_log_lost);
   } else if (!disk_->files.crashed() && !actor_killed_ && !stood_still_lately()) {
     world_.violate(
         "a node ends by itself only for a fault",
@@ -311,7 +311,7 @@ void Host::end_process(contract::Crash kind) {
   const bool power = kind == contract::Crash::power;
   const std::size_t unflushed = disk_->state->unflushed();
   const std::size_t kept = crash_prng_.below(unflushed + 1);
-  if (kept < unflushed) world_.coverage().hit(Site::crash_with_state_lost);
+  if (kept < unflushed) world_.count(Site::crash_with_state_lost);
   world_.trace(number_, fmt::format("{}, the state keeps {} of {} batches",
                                     power ? "loses power" : "dies", kept, unflushed));
   world_.workload().on_node_end(number_);
@@ -352,7 +352,7 @@ void Host::start_after(Time down) {
 
 void Host::stop(Time down) {
   if (!up() || ending_ || process_->system == nullptr) return;
-  world_.coverage().hit(Site::stopped_in_order);
+  world_.count(Site::stopped_in_order);
   world_.trace(number_, "is asked to stop");
   process_->system->stop();
   await_stop(down, world_.now() + stop_deadline);
@@ -372,7 +372,7 @@ void Host::await_stop(Time down, Time deadline) {
 
 void Host::pause(Time duration) {
   if (!up() || ending_ || process_->system == nullptr || process_->system->paused()) return;
-  world_.coverage().hit(Site::paused);
+  world_.count(Site::paused);
   stood_still_until_ = world_.now() + duration;
   process_->system->pause();
   world_.after(duration, [this, life = boots_] {
@@ -389,7 +389,7 @@ void Host::kill_actor(std::uint64_t choice) {
   const Error error{Code::failed_precondition, "killed by the simulator"};
   if (!process_->system->fail_actor(victim.id, error)) return;
   actor_killed_ = true;
-  world_.coverage().hit(Site::actor_killed);
+  world_.count(Site::actor_killed);
   world_.trace(number_, fmt::format("{} is killed", victim.type));
 }
 
@@ -457,7 +457,7 @@ void Host::damage_state(Dice& dice) {
   constexpr std::array<const char*, 5> kinds{"", "k", "m", "r", "v"};
   disk_->state->rot(kinds[dice.below(kinds.size())]);
   ever_damaged_ = true;
-  world_.coverage().hit(Site::state_damaged);
+  world_.count(Site::state_damaged);
 }
 
 bool Host::damaged() const {
@@ -468,7 +468,7 @@ bool Host::damaged() const {
 }
 
 void Host::stall(Time duration) {
-  world_.coverage().hit(Site::disk_stalled);
+  world_.count(Site::disk_stalled);
   stalled_until_ = std::max(stalled_until_, world_.now() + duration);
 }
 
@@ -493,7 +493,7 @@ void Host::fill(std::uint64_t bytes, Time duration) {
     full_until_ = 0;
     room_since_ = world_.now();
     disk_->files.set_capacity(capacity_bytes);
-    world_.coverage().hit(Site::disk_full_and_back);
+    world_.count(Site::disk_full_and_back);
   });
 }
 

@@ -29,10 +29,6 @@ namespace aspen::sim::node {
 class World;
 struct Process;
 
-[[nodiscard]] constexpr Duration to_duration(Time time) noexcept {
-  return std::chrono::microseconds(time);
-}
-
 class HostEntropy final : public Entropy {
  public:
   explicit HostEntropy(const Prng& prng) : prng_(prng) {}

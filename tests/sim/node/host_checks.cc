@@ -26,9 +26,9 @@ void Host::observe() {
 }
 
 void Host::take(replica::ReplicaView&& view) {
-  if (view.config.joint()) world_.coverage().hit(Site::joint_configuration);
+  if (view.config.joint()) world_.count(Site::joint_configuration);
   const bool removed = view.standing->phase == replica::NodePhase::removed;
-  if (removed && !sealed_) world_.coverage().hit(Site::node_sealed);
+  if (removed && !sealed_) world_.count(Site::node_sealed);
   sealed_ = sealed_ || removed;
   const auto unfounded = [this](const kv::Alarm& each) {
     const auto machine = world_.machine_of(each.member);
@@ -45,7 +45,7 @@ void Host::take(replica::ReplicaView&& view) {
 void Host::hear(NodeId to, const raft::Message& message) {
   if (foreign()) return;
   OnDisk disk = process_->on_disk;
-  world_.note_vote(NodeId(disk.node), to, message);
+  world_.note_vote(disk.node, to.value, message);
   if (!broken_promise(message, to.value, disk)) return;
   // Behind a snapshot the log is taken up where the state stands, whatever a crash leaves of it.
   const auto row = disk_->state->get_durable(kv::layout::state_row);
@@ -87,16 +87,16 @@ void Host::note(std::string_view message, std::initializer_list<LogField> fields
   } else if (message == "connected to a member") {
     note_link(NodeId(number("peer", 16)));
   } else if (message == "transferring leadership: this node's disk is slow") {
-    world_.coverage().hit(Site::slow_disk_handed_over);
+    world_.count(Site::slow_disk_handed_over);
   } else if (message.starts_with("waiting for disk space for the log")) {
-    world_.coverage().hit(Site::full_disk_at_start);
+    world_.count(Site::full_disk_at_start);
   } else if (message.starts_with("deleting this member's outdated state")) {
-    world_.coverage().hit(Site::state_replaced_for_space);
+    world_.count(Site::state_replaced_for_space);
     ever_damaged_ = true;  // after a crash, the deleted state is damage
   } else if (message == "transferring leadership: this node's disk is full") {
-    world_.coverage().hit(Site::full_leader_replaced);
+    world_.count(Site::full_leader_replaced);
   } else if (message.starts_with("replaced the damaged state")) {
-    world_.coverage().hit(Site::state_repaired);
+    world_.count(Site::state_repaired);
   } else if (message.starts_with("the state of this member is damaged") && !ever_damaged_) {
     world_.violate("a sound state is never taken for damaged", name_ + ": " + value("damage"));
   } else if (message == "replica started" && end_lost_) {
@@ -107,7 +107,7 @@ void Host::note(std::string_view message, std::initializer_list<LogField> fields
 void Host::write(LogLevel level, std::string_view component, std::string_view message,
                  std::initializer_list<LogField> fields) {
   if (message == "replica started" && ++replicas_started_ > 1) {
-    world_.coverage().hit(Site::replica_restarted);
+    world_.count(Site::replica_restarted);
   }
   note(message, fields);
   constexpr std::array<const char*, 4> levels{"debug", "info", "warn", "error"};

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/sim/node/clients.h"
 #include "tests/sim/node/operator.h"
-#include "tests/sim/node/workload.h"
 #include "tests/sim/node/world.h"
 
 namespace aspen::sim::node {

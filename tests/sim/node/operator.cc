@@ -147,7 +147,7 @@ void Operator::add(std::size_t machine, Dice& dice) {
     });
   };
   if (dead != nullptr) {
-    world_.coverage().hit(Site::member_replaced);
+    world_.count(Site::member_replaced);
     if (replaces) return world_.after(fresh_disk, adds);
     return ask({membership::RemoveMember{dead->peer.id}, std::nullopt}, Site::member_removed, adds);
   }
@@ -226,7 +226,7 @@ void Operator::transfer(const Config& config, Dice& dice) {
   world_.host(asked).pipeline().submit(
       pipeline::TransferLeadership{to}, {world_.sim().now() + to_duration(patience)},
       [this](Result<pipeline::Reply<membership::TransferResult>>&& reply) {
-        if (reply) world_.coverage().hit(Site::leadership_transferred);
+        if (reply) world_.count(Site::leadership_transferred);
       });
 }
 
@@ -245,10 +245,10 @@ void Operator::lose_disk(Family how, std::size_t machine, Dice& dice) {
   const Time down = dice.exponential(second);
   if (how == Family::lose_log_end) return world_.host(machine).lose_log_end(down);
   if (how == Family::foreign_disk) {
-    world_.coverage().hit(Site::foreign_disk);
+    world_.count(Site::foreign_disk);
     return world_.host(machine).take_foreign_disk(foreign_identity(machine, dice), down);
   }
-  if (is_member(machine)) world_.coverage().hit(Site::disk_lost);
+  if (is_member(machine)) world_.count(Site::disk_lost);
   world_.host(machine).lose_disk(down);
 }
 
@@ -283,7 +283,7 @@ void Operator::take_snapshots() {
     world_.host(i).pipeline().submit(
         pipeline::TakeSnapshot{}, {},
         [this](Result<pipeline::Reply<pipeline::SnapshotResult>>&& reply) {
-          if (reply) world_.coverage().hit(Site::snapshot_for_client);
+          if (reply) world_.count(Site::snapshot_for_client);
         });
   }
 }
@@ -317,9 +317,9 @@ void Operator::ask(membership::Change request, Site done, Then then) {
       --waiting_;
       world_.trace(nobody, fmt::format("the change: {}: {}", to_string(error.code), error.what));
       note(error.code);
-      if (stale) world_.coverage().hit(Site::change_expected_older);
+      if (stale) world_.count(Site::change_expected_older);
       if (error.code != Code::ok) return;
-      world_.coverage().hit(done);
+      world_.count(done);
       if (then) then();
     };
     world_.after(patience + second, [finish] { finish(Error{Code::timed_out, "no answer"}); });
@@ -343,7 +343,7 @@ void Operator::note(Code code) {
     return;
   }
   const bool unknown = outcome_unknown(code);
-  world_.coverage().hit(unknown ? Site::change_unknown : Site::change_refused);
+  world_.count(unknown ? Site::change_unknown : Site::change_refused);
   if (unknown) quiet_from_ = world_.now() + settling;
 }
 

@@ -16,7 +16,7 @@
 #include "node/api/pipeline/pipeline.h"
 #include "node/base/identity.h"
 #include "tests/sim/dice.h"
-#include "tests/sim/node/coverage.h"
+#include "tests/sim/node/level.h"
 #include "tests/sim/node/plan.h"
 
 namespace aspen::sim::node {

@@ -1,32 +1,30 @@
-// A share of the whole node's simulator in every test run, with the same seeds each time: a red one
-// is the fault of the change. Fresh seeds are for campaigns: aspen-sim run --profile node.
+// A share of the seeds of whole nodes.
+#include "tests/sim/share.h"
+
 #include <gtest/gtest.h>
 
-#include "tests/sim/node/faults.h"
-#include "tests/sim/node/runner.h"
-#include "tests/sim/share.h"
+#include "tests/sim/node/level.h"
 
 namespace aspen::sim::node {
 namespace {
 
 TEST(NodeSimulator, SeedsAreClean) {
-  expect_clean_share(BatchOptions(), 250);
+  expect_clean_share(level(), Profile::swarm, 250);
 }
 
 TEST(NodeSimulator, StormySeedsAreClean) {
-  expect_clean(BatchOptions{{.seeds = 20}, {Profile::storm, 10 * second}});
+  expect_clean(level(), {.seeds = 20}, {.profile = Profile::storm, .horizon = 10 * second});
 }
 
 TEST(NodeSimulator, SeedsWithSmallDisksAreClean) {
-  expect_clean_share(BatchOptions{{}, {Profile::disk}}, 100);
+  expect_clean_share(level(), Profile::disk, 100);
 }
 
 // In most, a member that had no space for a snapshot counted as one that could store puts.
 TEST(NodeSimulator, SeedsWithSmallDisksThatFoundSomethingAreClean) {
   for (const std::uint64_t seed :
        {154UL, 191UL, 634UL, 727UL, 1289UL, 375'891'946UL, 673'712'363UL}) {
-    const Report report = run_seed(seed, {Profile::disk});
-    EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
+    expect_clean(level().run({seed, Profile::disk}));
   }
 }
 
@@ -42,30 +40,12 @@ TEST(NodeSimulator, SeedsThatFoundSomethingAreClean) {
            38'049'866UL,   // a repair's snapshot was older than a write that the member answered
            38'050'895UL,   // a snapshot came from a sender whose earlier transfer had failed
        }) {
-    const Report report = run_seed(seed, {});
-    EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
+    expect_clean(level().run({seed}));
   }
 }
 
 TEST(NodeSimulator, SameSeedTakesSameCourse) {
-  const RunOptions options{.horizon = 5 * second};
-  std::uint64_t previous = 0;
-  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
-    const Report once = run_seed(seed, options);
-    const Report again = run_seed(seed, options);
-    EXPECT_EQ(once.trace_hash, again.trace_hash) << "seed " << seed;
-    EXPECT_NE(once.trace_hash, previous) << "two seeds took one course";
-    previous = once.trace_hash;
-  }
-}
-
-TEST(NodeSimulator, RangesAreReadAsTheyAreWritten) {
-  const std::set<std::uint64_t> numbers{1, 3, 4, 5, 9, 10};
-  EXPECT_EQ(to_ranges(numbers), "1,3-5,9-10");
-  EXPECT_EQ(parse_ranges("1,3-5,9-10"), numbers);
-  EXPECT_EQ(parse_ranges(""), std::set<std::uint64_t>{});
-  EXPECT_FALSE(parse_ranges("1,x"));
-  EXPECT_FALSE(parse_ranges("5-3"));
+  expect_repeatable(level(), 4, 5 * second);
 }
 
 }  // namespace

@@ -75,7 +75,7 @@ void SmallDisks::run() {
     world_.host(i).resize_disk(members_[i].disk_bytes);
   }
   world_.trace(nobody, describe());
-  pause(700 * millisecond);  // until each member has reported its small disk
+  world_.run_for(700 * millisecond);  // until each member has reported its small disk
   expect_success("a lease grant", kv::LeaseGrantRequest{lease, 3600});
   if (dice_.percent(60)) take_minority_away();
   overwrite();
@@ -136,7 +136,7 @@ void SmallDisks::bring_back() {
     }
     return true;
   };
-  pause(second);
+  world_.run_for(second);
   world_.run_until(world_.now() + progress_limit, ready);
 }
 
@@ -171,18 +171,18 @@ void SmallDisks::fill() {
     if (put_some(tight ? segment_bytes_ / 4 : burst_bytes, key_for)) {
       stored_at = world_.now();
     } else {
-      pause(100 * millisecond);
+      world_.run_for(100 * millisecond);
     }
     // Other files have taken the reserve, which would hold the puts until the leader knows.
-    if (sudden) pause(second);
+    if (sudden) world_.run_for(second);
     disturb();
   }
-  world_.coverage().hit(Site::majority_full);
+  world_.count(Site::majority_full);
 }
 
 void SmallDisks::add_other_files() {
-  world_.coverage().hit(Site::filled_by_other_files);
-  pause(500 * millisecond);
+  world_.count(Site::filled_by_other_files);
+  world_.run_for(500 * millisecond);
   // Half of the voters could block the puts in flight, and could not elect a leader without them.
   const std::uint64_t least = members_.size() % 2 == 0 ? 5 * segment_bytes_ / 2 : segment_bytes_;
   for (std::size_t i = 0; i < members_.size(); ++i) {
@@ -244,7 +244,8 @@ void SmallDisks::compact() {
 // ---- the full cluster
 
 void SmallDisks::check_full_cluster() {
-  pause(world_.plan().election_max());  // a new leader waits that long for members that are away
+  world_.run_for(
+      world_.plan().election_max());  // a new leader waits that long for members that are away
   std::size_t readable = 0;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     if (members_[i].absence != Absence::none) continue;
@@ -299,7 +300,7 @@ void SmallDisks::expect_recovered() {
     if (members_[i].absence != Absence::none) continue;
     const Host& host = world_.host(i);
     while (host.view().disk_full || call(i, put_of("large/again", 1)) != Code::ok) {
-      pause(100 * millisecond);
+      world_.run_for(100 * millisecond);
       if (world_.now() < limit && !world_.violated()) continue;
       return world_.violate("availability: every member recovers after a delete and a compaction",
                             fmt::format("n{} does not; {}", i + 1, describe()));
@@ -343,12 +344,8 @@ void SmallDisks::expect_success(const char* what, const Request& request) {
       world_.violate("availability: what frees space always works",
                      fmt::format("{} gets {}; {}", what, to_string(code), describe()));
     }
-    pause(20 * millisecond);
+    world_.run_for(20 * millisecond);
   }
-}
-
-void SmallDisks::pause(Time duration) {
-  world_.run_until(world_.now() + duration, [] { return false; });
 }
 
 // ---- the oracle

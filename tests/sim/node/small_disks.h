@@ -65,7 +65,6 @@ class SmallDisks {
   // At one member after the other, until one succeeds.
   template <class Request>
   void expect_success(const char* what, const Request& request);
-  void pause(Time duration);
 
   // A burst can outrun a short log.
   void note_who_needs_a_snapshot();

@@ -146,7 +146,7 @@ void Tenants::act() {
     return [this, key, what](const auto& reply) {
       if (reply) note_passed(key, reply->header.revision, what);
       if (!reply && auth::errors::is_denial(reply.error())) {
-        world_.coverage().hit(Site::tenant_refused);
+        world_.count(Site::tenant_refused);
       }
     };
   };
@@ -163,7 +163,7 @@ void Tenants::act() {
 
 void Tenants::note_passed(std::size_t key, kv::Revision revision, const char* what) {
   if (revision <= keys_[key].passed_at) return;
-  world_.coverage().hit(Site::tenant_served);
+  world_.count(Site::tenant_served);
   keys_[key].passed_at = revision;
   keys_[key].passed = what;
   close(key, keys_[key].closed_at);

@@ -20,11 +20,11 @@ constexpr std::uint64_t install_turns_max = 40;
 // ---- what nodes say
 
 void Transfers::begun(std::size_t from, NodeId to, Index through, std::uint64_t bytes) {
-  world_.coverage().hit(Site::snapshot_sent);
+  world_.count(Site::snapshot_sent);
   if (bytes > limits::snapshot_window_chunks * world_.plan().disk.checkpoint_file_bytes) {
-    world_.coverage().hit(Site::snapshot_of_many_chunks);
+    world_.count(Site::snapshot_of_many_chunks);
   }
-  if (world_.is_joint_at(through)) world_.coverage().hit(Site::snapshot_in_joint);
+  if (world_.is_joint_at(through)) world_.count(Site::snapshot_in_joint);
   const auto receiver = world_.machine_of(to);
   if (!receiver) return;
   Way& way = ways_[*receiver];
@@ -71,10 +71,10 @@ void Transfers::asked(std::size_t at, const snapshot::Want& want) {
   const bool other = before->from != now.from;
   const bool restarted = before->boots != now.boots;
   if (!other && !restarted && !linked_anew) return;  // just the next ones
-  world_.coverage().hit(Site::snapshot_resumed);
-  world_.coverage().hit(other       ? Site::snapshot_resumed_by_another
-                        : restarted ? Site::snapshot_resumed_after_restart
-                                    : Site::snapshot_resumed_after_break);
+  world_.count(Site::snapshot_resumed);
+  world_.count(other       ? Site::snapshot_resumed_by_another
+               : restarted ? Site::snapshot_resumed_after_restart
+                           : Site::snapshot_resumed_after_break);
 }
 
 void Transfers::received(std::size_t at, std::uint64_t bytes, std::uint64_t missing) {
@@ -96,7 +96,7 @@ void Transfers::received(std::size_t at, std::uint64_t bytes, std::uint64_t miss
 void Transfers::installed(std::size_t at) {
   const std::optional<Fault> fault = std::exchange(at_install_[at], std::nullopt);
   if (!fault || healed_) return;
-  world_.coverage().hit(Site::snapshot_struck);
+  world_.count(Site::snapshot_struck);
   world_.trace(at, "its snapshot is struck, just installed");
   Dice dice{Prng(fault->detail).split("install")};
   world_.host(at).crash_after(dice.log_uniform(1, install_turns_max), fault->duration);
@@ -104,7 +104,7 @@ void Transfers::installed(std::size_t at) {
 
 void Transfers::taken_over(std::size_t at, Index through) {
   const bool overtaken = state_of(world_.host(at).rows()).applied.index > through;
-  world_.coverage().hit(overtaken ? Site::snapshot_overtaken : Site::snapshot_installed);
+  world_.count(overtaken ? Site::snapshot_overtaken : Site::snapshot_installed);
   ways_[at].open = false;
   // Before more of the log arrives, the configuration that it goes by is the snapshot's.
   world_.after(0, [this, at] { world_.host(at).observe(); });
@@ -126,7 +126,7 @@ Transfers::Blow Transfers::choose_blow(const Fault& fault, std::size_t to) {
 void Transfers::strike(const Fault& fault, std::size_t to) {
   const std::size_t from = ways_[to].from;
   if (from == to) return;
-  world_.coverage().hit(Site::snapshot_struck);
+  world_.count(Site::snapshot_struck);
   Dice dice{Prng(fault.detail).split("strike")};
   const Blow blow = ways_[to].blow;
   world_.trace(to, fmt::format("its snapshot of n{} is struck, {}", from + 1,

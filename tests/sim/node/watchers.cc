@@ -126,8 +126,11 @@ void Watchers::hear(std::size_t watcher, std::uint64_t turn, const WatchMessage&
 
 void Watchers::take(Watcher& watcher, const WatchMessage& message) {
   if (message.compact_revision != 0) {
+    if (message.compact_revision <= watcher.covered + 1) {
+      return world_.violate("watches", "a watch ends although its history is there");
+    }
     // All below is gone, and this client will not learn of it.
-    watcher.covered = std::max(watcher.covered, message.compact_revision - 1);
+    watcher.covered = message.compact_revision - 1;
     watcher.through = watcher.covered;
     watcher.told.clear();
     return;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "tests/sim/node/clients.h"
 #include "tests/sim/node/faults.h"
 #include "tests/sim/node/holders.h"
 #include "tests/sim/node/laggard.h"
@@ -15,7 +16,6 @@
 #include "tests/sim/node/tenants.h"
 #include "tests/sim/node/transfers.h"
 #include "tests/sim/node/watchers.h"
-#include "tests/sim/node/workload.h"
 
 namespace aspen::sim::node {
 
@@ -49,23 +49,24 @@ NetworkTuning tuning_of(const NetworkPlan& plan) {
 
 }  // namespace
 
-World::World(const Plan& plan, const Reduction& reduction, WorldOptions options)
-    : plan_(plan),
-      reduction_(reduction),
-      begun_(options.begun),
-      root_(plan.seed),
-      sim_(root_.split("world", reduction.salt).next()),
+Level level() {
+  return {{"node", "node-storm", "node-calm", "node-disk"},
+          30 * second,
+          counter_names<Site>(),
+          simulate<World, Plan>};
+}
+
+World::World(const Plan& plan, const RunOptions& options)
+    : Cluster(plan, options, step),
+      plan_(plan),
       network_(
           [this](Duration delay, std::function<void()> event) {
-            sim_.schedule(sim_.now() + delay, std::move(event));
+            sim().schedule(sim().now() + delay, std::move(event));
           },
-          root_.split("network", reduction.salt), tuning_of(plan.network)),
-      trace_(options.print),
-      cuts_(plan.machines(), std::vector<int>(plan.machines())) {
-  ASPEN_ASSERT(plan.nodes >= 1 && plan.machines() <= nodes_max);
+          stream("network", options.reduction.salt), tuning_of(plan.network)) {
   for (std::size_t i = 0; i < plan.machines(); ++i)
     hosts_.push_back(std::make_unique<Host>(*this, i));
-  workload_ = std::make_unique<Workload>(*this);
+  workload_ = std::make_unique<Clients>(*this);
   watchers_ = std::make_unique<Watchers>(*this);
   holders_ = std::make_unique<Holders>(*this);
   tenants_ = std::make_unique<Tenants>(*this);
@@ -81,19 +82,6 @@ World::~World() {
   holders_->stop();
   tenants_->stop();
   hosts_.clear();
-}
-
-Time World::now() const noexcept {
-  return static_cast<Time>(sim_.now().ns) / 1000;
-}
-
-void World::after(Time delay, std::function<void()> event) {
-  sim_.schedule(sim_.now() + to_duration(delay), std::move(event));
-}
-
-void World::violate(const char* check, std::string text) {
-  trace(nobody, fmt::format("VIOLATION {}: {}", check, text));
-  if (!violation_) violation_ = Violation{check, std::move(text)};
 }
 
 std::optional<std::size_t> World::leader() const {
@@ -123,20 +111,9 @@ bool World::is_joint_at(Index index) const {
   return joint;
 }
 
-void World::cut(std::size_t from, std::size_t to) {
-  if (from != to && cuts_[from][to]++ == 0) {
-    network_.block(hosts_[from]->name(), hosts_[to]->name());
-  }
-}
-
-void World::join(std::size_t from, std::size_t to) {
-  if (from == to) return;
-  ASPEN_ASSERT(cuts_[from][to] > 0);
-  if (--cuts_[from][to] == 0) network_.open(hosts_[from]->name(), hosts_[to]->name());
-}
-
-void World::note_operation(std::uint64_t id) {
-  if (begun_ != nullptr && begun_->count < Begun::most) begun_->ids[begun_->count++] = id;
+void World::link_changed(std::size_t from, std::size_t to) {
+  if (open(from, to)) return network_.open(hosts_[from]->name(), hosts_[to]->name());
+  network_.block(hosts_[from]->name(), hosts_[to]->name());
 }
 
 void World::note_config(std::size_t node, const LogId& id, const Config& config) {
@@ -150,44 +127,13 @@ void World::note_config(std::size_t node, const LogId& id, const Config& config)
                       id.index.value));
 }
 
-void World::note_vote(NodeId from, NodeId to, const raft::Message& message) {
-  const auto vote = vote_told(message, from.value, to.value);
-  if (!vote) return;
-  const Term term = std::visit([](const auto& m) { return m.term; }, message);
-  const auto [at, fresh] = votes_.try_emplace({from, term}, *vote);
-  if (fresh || at->second == *vote) return;
-  violate("one vote in a term", fmt::format("{:x} votes for {:x} and for {:x} in term {}",
-                                            from.value, at->second, *vote, term.value));
-}
-
 // ---- the course of a run
 
-bool World::run_until(Time end, const std::function<bool()>& done) {
-  while (!violated()) {
-    observe_all();
-    if (done()) return true;
-    if (now() >= end) return false;
-    sim_.run_for(to_duration(step));
-  }
-  return false;
-}
-
-void World::observe_all() {
+void World::observe() {
   for (const auto& host : hosts_) host->observe();
-  sim_.run_until_idle();
-  count_leader();
-}
-
-void World::count_leader() {
+  sim().run_until_idle();
   for (const auto& host : hosts_) {
-    if (!host->leads()) continue;
-    const Term term = host->view().raft.soft.term;
-    const auto [at, fresh] = leaders_.try_emplace(term, host->number());
-    if (fresh) counters_.coverage.hit(Site::leader_elected);
-    led_ = std::max(led_, term);
-    if (at->second == host->number()) continue;
-    violate("one leader in a term", fmt::format("{} and {} lead in term {}", host->name(),
-                                                hosts_[at->second]->name(), term.value));
+    if (host->leads()) note_leader(host->number(), host->view().raft.soft.term);
   }
 }
 
@@ -202,7 +148,7 @@ void World::initialise() {
     request.members.push_back({name, hosts_[i]->peer_address(), {name + ":2379"}});
   }
   trace(0, "Init is asked for");
-  hosts_[0]->pipeline().submit(std::move(request), {sim_.now() + to_duration(5 * second)},
+  hosts_[0]->pipeline().submit(std::move(request), {sim().now() + to_duration(5 * second)},
                                [this](auto&& reply) { on_initialised(reply); });
 }
 
@@ -231,31 +177,20 @@ Report World::run(const std::function<void()>& script) {
   if (script && !violated()) script();
   if (plan_.profile == Profile::disk && !violated()) SmallDisks(*this).run();
   static_cast<void>(run_until(begin + plan_.horizon, [] { return false; }));
-  counters_.healthy_us = now() - begin;
   if (!violated()) heal();
   if (!violated()) check_recovery();
   if (!violated()) check_equal();
   if (!violated()) check_hashes();
   if (!violated()) check_configs();
   if (!violated()) workload_->check_end();
-  Report report;
-  finish(report);
-  return report;
-}
-
-void World::finish(Report& report) {
-  counters_.simulated_us = now();
-  counters_.changes = static_cast<std::uint64_t>(history_.newest());
-  counters_.bytes = network_.bytes_delivered();
+  count(Site::revisions, static_cast<std::uint64_t>(history_.newest()));
   for (const auto& host : hosts_) {
-    counters_.disk_operations += host->disk_operations();
-    trace_.fold(host->disk_operations());
+    count(Site::file_system_calls, host->disk_operations());
+    hash(host->disk_operations());
   }
-  trace_.fold(counters_.bytes);
-  report.seed = plan_.seed;
-  report.violation = violation_;
-  report.trace_hash = trace_.hash();
-  report.counters = counters_;
+  count(Site::bytes_between_nodes, network_.bytes_delivered());
+  hash(network_.bytes_delivered());
+  return report();
 }
 
 // ---- the end
@@ -265,11 +200,11 @@ bool World::in_core(std::size_t number) const {
 }
 
 void World::leave_one_outside() {
-  Dice dice(root_.split("outside"));
+  Dice dice(stream("outside"));
   const std::size_t chosen = dice.below(nodes());
   if (!operator_->settled() || !operator_->dispensable(chosen) || damaged()) return;
   outside_ = chosen;
-  counters_.coverage.hit(Site::one_outside_at_the_end);
+  count(Site::one_outside_at_the_end);
   const std::uint64_t how = dice.below(4);
   trace(outside_, "stays broken");
   hosts_[outside_]->retire();
@@ -364,7 +299,7 @@ std::optional<std::vector<kv::HashKvResponse>> World::ask_hashes() {
     if (!in_core(host->number()) || !host->serves()) continue;
     ++asked;
     ++answers->owed;
-    host->pipeline().submit(pipeline::HashKv{}, {sim_.now() + to_duration(10 * second)},
+    host->pipeline().submit(pipeline::HashKv{}, {sim().now() + to_duration(10 * second)},
                             [answers](Result<pipeline::Reply<kv::HashKvResponse>>&& reply) {
                               --answers->owed;
                               if (reply) answers->hashes.push_back(reply->body);
@@ -379,9 +314,7 @@ void World::check_hashes() {
   // Who has just heard of a leader does not know yet whether its state is current, and refuses.
   std::optional<std::vector<kv::HashKvResponse>> found;
   const Time limit = now() + 20 * second;
-  while (!(found = ask_hashes()) && now() < limit) {
-    run_until(now() + second / 10, [] { return false; });
-  }
+  while (!(found = ask_hashes()) && now() < limit) run_for(second / 10);
   if (!found) return violate("equal hashes", "a node did not answer with its hash");
   const std::vector<kv::HashKvResponse>& hashes = *found;
   for (const kv::HashKvResponse& each : hashes) {

@@ -42,7 +42,7 @@ class Administrator {
     }
     world_.repeat(5 * second, [this] { demote_former_primaries(); });
     world_.repeat(3 * second, [this] { check_random_restore(world_); });
-    world_.sleep(60 * second);
+    world_.sleep(world_.options().horizon);
     world_.faulty = false;
     world_.sleep(10 * second);  // the longest outage
     check_end();
@@ -67,13 +67,12 @@ class Administrator {
     const Time patience = abandoned ? dice_.log_uniform(millisecond, 3 * second) : 20 * second;
     const Threads::Id process = world_.threads.start_process(body);
     ++commands_;
-    if (!world_.threads.join(process, world_.sim.now() + node::to_duration(patience)))
-      kill(process);
+    if (!world_.threads.join(process, world_.sim().now() + to_duration(patience))) kill(process);
     --commands_;
   }
 
   void kill(Threads::Id process) {
-    if (world_.threads.runs(process)) world_.count(Event::program_killed);
+    if (world_.threads.runs(process)) world_.count(Site::program_killed);
     world_.threads.kill(process);
   }
 
@@ -237,7 +236,7 @@ class Administrator {
           world_.clock.wall().ns / 1'000'000'000 - static_cast<std::int64_t>(dice_.between(3, 20));
       if (told(site, "prefix restore",
                replication::restore_prefix(*world_.connect(site, site), options)))
-        world_.count(Event::prefix_restore);
+        world_.count(Site::prefix_restore);
     });
   }
 
@@ -259,7 +258,7 @@ class Administrator {
       world_.threads.kill(followers_[site]);
       if (!world_.await(30 * second, [&] { return own.revision == primary.revision; }))
         world_.violate("liveness: a standby catches up", std::to_string(site));
-      if (&own != &primary) world_.count(Event::standby_caught_up);
+      if (&own != &primary) world_.count(Site::standby_caught_up);
     }
     const auto has_all = [&] {
       return check_newest_restore(world_) ==

@@ -33,7 +33,7 @@ void put(World& world, std::size_t site, etcdserverpb::PutRequest request) {
   request.set_value(std::to_string(world.now()));
   const auto done = world.connect(site, site)->put(request);
   if (!done) return;
-  world.count(Event::write);
+  world.count(Site::write);
   const auto& versions = world.model.versions(site);
   const auto found = versions.find(done->header().revision());
   if (found == versions.end() || found->second.changes[0].value != request.value())
@@ -148,8 +148,8 @@ class Watcher {
       world_.violate(
           "a watch never silently misses an event",
           fmt::format("{}: {} follows {}", range.key(), version.revision, seen_->revision));
-    world_.count(version.timelines == seen_->timelines ? Event::watch_event
-                                                       : Event::watch_across_clusters);
+    world_.count(version.timelines == seen_->timelines ? Site::watch_event
+                                                       : Site::watch_across_clusters);
     seen_ = &version;
   }
 

@@ -77,8 +77,8 @@ void Exchange::carry(Time& arrival, std::function<void()> arrive) {
   Time delay = world_.dice.exponential(from_ == to_.site ? 200 : world_.site_delay);
   if (world_.faulty && world_.dice.ppm(200)) delay += world_.dice.below(world_.delay_max);
   arrival = std::max(arrival, world_.now() + delay + 1);
-  world_.sim.schedule(Instant() + node::to_duration(arrival), [this, self = shared_from_this(),
-                                                               arrive = std::move(arrive)] {
+  world_.sim().schedule(Instant() + to_duration(arrival), [this, self = shared_from_this(),
+                                                           arrive = std::move(arrive)] {
     if (world_.is_cut(from_, to_.site) || (world_.faulty && world_.dice.ppm(500))) break_off();
     if (!broken_) arrive();
   });
@@ -155,7 +155,7 @@ void Exchange::break_off() {
 Got Exchange::receive(client::Transport::Message& response, client::SystemTime by,
                       const std::stop_token& stop) {
   const std::stop_callback wake(stop, [this] { world_.threads.notify(this); });
-  const Instant deadline = world_.sim.now() + (by - std::chrono::system_clock::now());
+  const Instant deadline = world_.sim().now() + (by - std::chrono::system_clock::now());
   while (responses_.empty()) {
     if (end_ || stop.stop_requested()) return Got::end;
     if (!world_.threads.wait(this, deadline)) return Got::nothing_yet;

@@ -12,7 +12,7 @@
 
 #include "node/api/rpc/call.h"
 #include "node/client/transport.h"
-#include "tests/sim/course.h"
+#include "tests/sim/simulation.h"
 
 namespace aspen::sim::sites {
 

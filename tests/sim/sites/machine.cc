@@ -37,9 +37,9 @@ void Machine::start() {
   options.on_failure = [](const actor::FailureEvent&) {};  // injected faults cause many
   options.on_give_up = [this](const Error& error) { fail("supervision", error); };
   const auto delay = [this](std::size_t worker) {
-    return node::to_duration(worker == 0 ? 0 : world_.dice.exponential(300));
+    return to_duration(worker == 0 ? 0 : world_.dice.exponential(300));
   };
-  process.system = std::make_unique<actor::SimSystem>(options, world_.sim,
+  process.system = std::make_unique<actor::SimSystem>(options, world_.sim(),
                                                       actor::SimWorkers{node::workers, delay});
   const auto open_log = [this](const Identity& identity) -> Result<std::shared_ptr<LogStore>> {
     cluster_ = identity.cluster;

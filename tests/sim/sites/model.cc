@@ -85,7 +85,7 @@ void Model::observe(std::size_t site, ClusterId cluster, const StateView& view) 
   if (before.index == 0) return;
   const Observation& now = of(site);
   const kv::SourceState& source = now.source;
-  world_.trace.fold(world_.now() + static_cast<std::uint64_t>(source.revision));
+  world_.hash(world_.now() + static_cast<std::uint64_t>(source.revision));
   const bool new_role =
       source.role != before.source.role || source.timelines != before.source.timelines;
   sites_[site].rest_since = new_role || now.rest != before.rest ? world_.now() : before.rest_since;
@@ -158,7 +158,7 @@ void Model::check_promotion(std::size_t site, const Observation& before) {
        each = each->parent) {
     for (const kv::KeyValue& change : each->changes) keys_[site].emplace(change.key, change);
   }
-  world_.count(own.nonce == 0 ? Event::failover : Event::switchover);
+  world_.count(own.nonce == 0 ? Site::failover : Site::switchover);
   if (own.nonce == 0) return;
   const auto demotion = demotions_.extract(own.nonce);
   if (demotion.empty())
@@ -183,7 +183,7 @@ void Model::check_move(std::size_t site, const Observation& before) {
   if (fence.state != FenceState::none || former.state != FenceState::restoring ||
       left == moves_.end())
     return;
-  world_.count(Event::move);
+  world_.count(Site::move);
   if (left->second->tenant_hash != last.tenant_hash)
     world_.violate("an open prefix is complete", "a move lost writes");
   if (left->second->revision >= of(site).source.revision)

@@ -13,7 +13,7 @@
 #include "node/auth/fences.h"
 #include "node/kv/replication_batch.h"
 #include "node/port/state_store.h"
-#include "tests/sim/course.h"
+#include "tests/sim/simulation.h"
 
 namespace aspen::sim::sites {
 

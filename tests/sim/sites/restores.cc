@@ -36,7 +36,7 @@ Time slack_of(const World& world) {
 
 // It has no later write, and lacks only those of the last seconds.
 void check_time(World& world, const Version& restored, Time target, const Timelines& chosen) {
-  world.count(Event::restore_to_time);
+  world.count(Site::restore_to_time);
   if (restored.at > target)
     world.violate(equals_model, fmt::format("it has a write of {} ms", restored.at / millisecond));
   const auto& versions = world.model.versions(0);
@@ -87,7 +87,7 @@ const Version* check_restore(World& world, const backup::RestorePoint& point) {
     world.violate(equals_model, "it ends on a later timeline");
   const auto store = data_directory::open_state(request.data_directory).value();
   world.model.check_keys(equals_model, *store, *version);
-  world.count(state.in_journal_gap ? Event::restore_in_journal_gap : Event::restore);
+  world.count(state.in_journal_gap ? Site::restore_in_journal_gap : Site::restore);
   if (skipped) return version;
 
   const std::string name = restored->file.substr(where.size() + 1);
@@ -109,15 +109,15 @@ const Version* check_restore(World& world, const backup::RestorePoint& point) {
                        version->rest_since + slack_of(world) < static_cast<Time>(until) * second;
   if ((point.revision > 0 || settled) && !cut && !version->rest.empty() && !state.in_journal_gap &&
       !state.on_standby && is_passed(location, state.source_revision)) {
-    world.count(Event::restore_of_leases_and_users);
+    world.count(Site::restore_of_leases_and_users);
     const std::string rest = observation_of(*store, {}).rest;
     if (rest != version->rest) world.violate(equals_model, rest + " instead of " + version->rest);
   }
   const auto base = location.origin_of(name);
   for (const Timeline& each : version->timelines) {
     if (base && each.after > base->revision)
-      world.count(each.nonce == 0 ? Event::restore_across_failover
-                                  : Event::restore_across_switchover);
+      world.count(each.nonce == 0 ? Site::restore_across_failover
+                                  : Site::restore_across_switchover);
   }
   return version;
 }

@@ -26,7 +26,7 @@ void initialise(World& world, std::size_t site) {
   world.sleep(100 * millisecond);
   std::ranges::find(world.machines, site, &Machine::site)
       ->pipeline()
-      .submit(std::move(request), {world.sim.now() + std::chrono::seconds(5)}, [](auto&&) {});
+      .submit(std::move(request), {world.sim().now() + std::chrono::seconds(5)}, [](auto&&) {});
   const bool serves = world.await(
       10 * second, [&] { return world.connect(site, site)->standby_status().has_value(); });
   ASPEN_ASSERT(serves);
@@ -40,7 +40,7 @@ Time outage(World& world) {
 void cut_power(World& world) {
   const Machine& chosen = world.machines[world.dice.below(world.machines.size())];
   const bool all = world.dice.percent(40);
-  world.count(Event::power_loss);
+  world.count(Site::power_loss);
   world.tell(chosen.site, all ? "loses power" : chosen.name + " loses power");
   for (Machine& each : world.machines) {
     if (&each == &chosen || (all && each.site == chosen.site)) each.lose_power();
@@ -52,7 +52,7 @@ void cut_power(World& world) {
 }
 
 void cut_member(World& world) {
-  world.count(Event::partition);
+  world.count(Site::partition);
   world.network.part({world.machines[world.dice.below(world.machines.size())].name});
   world.sleep(outage(world));
   world.network.open_all();
@@ -60,26 +60,26 @@ void cut_member(World& world) {
 
 void cut_site(World& world) {
   const std::size_t site = world.dice.below(site_count);
-  world.count(Event::partition);
+  world.count(Site::partition);
   world.cut_until[site] = world.now() + outage(world);
   world.tell(site, fmt::format("is cut off until {} ms", world.cut_until[site] / millisecond));
 }
 
 void cut_location(World& world) {
-  world.count(Event::location_outage);
+  world.count(Site::location_outage);
   world.location_down_until = world.now() + outage(world);
 }
 
 }  // namespace
 
-World::World(std::uint64_t seed, const std::string& in, node::Trace::Print print)
-    : dice(Prng(seed)),
+World::World(const RunOptions& options, const std::string& in, Dice seeded)
+    : Simulation(options, seeded.next()),
+      dice(seeded),
       network(
           [this](Duration delay, std::function<void()> event) {
-            sim.schedule(sim.now() + delay, std::move(event));
+            sim().schedule(sim().now() + delay, std::move(event));
           },
           Prng(dice.next())),
-      trace(print),
       folder(in) {
   current = this;
   clock.offset =
@@ -104,11 +104,11 @@ void World::run() {
     }
     administer(*this);
   });
-  while (threads.runs(script) && !violation) {
-    sim.run_for(std::chrono::milliseconds(10));
-    if (now() > 1000 * second) violate("liveness: each command ends", "one hangs");
+  while (threads.runs(script) && !violated()) {
+    sim().run_for(std::chrono::milliseconds(10));
+    if (now() > options().horizon + 940 * second)
+      violate("liveness: each command ends", "one hangs");
   }
-  counters.simulated = now();
 }
 
 void World::repeat(Time mean_pause, const std::function<void()>& step) {
@@ -129,11 +129,7 @@ void World::tell(std::size_t site, const std::string& text) {
   std::string line = fmt::format("{:5} {}", site_names[site], text);
   for (std::size_t at = 0; (at = line.find(folder)) != std::string::npos;)
     line.erase(at, folder.size());
-  trace.add(now(), node::nobody, line.substr(0, line.find(".aspen-check-")));
-}
-
-void World::violate(const char* check, const std::string& text) {
-  if (!violation) violation = Violation{check, text};
+  trace(nobody, line.substr(0, line.find(".aspen-check-")));
 }
 
 client::Options World::endpoints(std::size_t from, std::size_t to) {

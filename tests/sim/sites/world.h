@@ -9,13 +9,10 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
-#include <utility>
 
 #include "node/actors/sim/sim_transport.h"
-#include "tests/sim/node/trace.h"
-#include "tests/sim/promises.h"
+#include "tests/sim/simulation.h"
 #include "tests/sim/sites/link.h"
 #include "tests/sim/sites/machine.h"
 #include "tests/sim/sites/model.h"
@@ -25,7 +22,7 @@ namespace aspen::sim::sites {
 
 inline constexpr const char* unique_revisions = "no revision or fencing token is issued twice";
 
-enum class Event : std::uint8_t {
+enum class Site : std::uint8_t {
   write,
   watch_event,
   watch_across_clusters,
@@ -44,37 +41,22 @@ enum class Event : std::uint8_t {
   restore_across_switchover,
   restore_across_failover,
   standby_caught_up,
+  end,
 };
 
-struct Counters {
-  std::array<std::uint64_t, static_cast<std::size_t>(Event::standby_caught_up) + 1> events{};
-  Time simulated = 0;
-
-  void add(const Counters& more) {
-    for (std::size_t i = 0; i < events.size(); ++i) events[i] += more.events[i];
-    simulated += more.simulated;
-  }
-};
-
-struct World {
-  // `in`: an empty folder, for the backup location and for restores.
-  World(std::uint64_t seed, const std::string& in, node::Trace::Print print);
+struct World final : Simulation {
+  // `in`: an empty folder, for the backup location and for restores. `seeded` makes every draw.
+  World(const RunOptions& options, const std::string& in, Dice seeded);
 
   // To the end, or to the first violation.
   void run();
 
-  [[nodiscard]] Time now() const { return static_cast<Time>(sim.now().ns) / 1000; }
-  void after(Time delay, std::function<void()> event) {
-    sim.schedule(sim.now() + node::to_duration(delay), std::move(event));
-  }
-  void sleep(Time time) { threads.sleep(node::to_duration(time)); }
+  void sleep(Time time) { threads.sleep(to_duration(time)); }
   // Starts a process that takes this step, with pauses, for as long as there are faults.
   void repeat(Time mean_pause, const std::function<void()>& step);
   // False if it does not hold within that time.
   [[nodiscard]] bool await(Time limit, const std::function<bool()>& done);
   void tell(std::size_t site, const std::string& text);
-  void violate(const char* check, const std::string& text);
-  void count(Event event) { ++counters.events[static_cast<std::size_t>(event)]; }
 
   [[nodiscard]] bool is_cut(std::size_t from, std::size_t to) const {
     return from != to && now() < std::max(cut_until[from], cut_until[to]);
@@ -88,12 +70,10 @@ struct World {
   static inline World* current = nullptr;
 
   Dice dice;
-  actor::SimWorld sim{dice.next()};
-  node::HostClock clock{sim};
+  node::HostClock clock{sim()};
   node::HostEntropy entropy{Prng(dice.next())};
   SimNetwork network;  // between the members of a cluster
-  Threads threads{sim};
-  node::Trace trace;
+  Threads threads{sim()};
   Model model{*this};
   std::deque<Machine> machines;
   std::deque<Link> links;  // by site
@@ -107,8 +87,6 @@ struct World {
   bool faulty = true;
   std::array<Time, site_count> cut_until{};
   Time location_down_until = 0;
-  Counters counters;
-  std::optional<Violation> violation;
 };
 
 // clients.cc

@@ -1,15 +1,24 @@
-// Situations that a campaign must have seen: a site that is never hit means a hole in the faults or
-// the workload. Plain numbers, so that a worker process can hand them over.
+// The level of whole nodes, as the runner sees it.
 #pragma once
 
-#include <array>
-#include <cstddef>
 #include <cstdint>
+
+#include "tests/sim/runner.h"
 
 namespace aspen::sim::node {
 
+[[nodiscard]] Level level();
+
+// Known bugs that the simulator makes at its own ports.
+enum class Slip : std::uint8_t {
+  none,
+  sync_that_lies,      // what was acknowledged as durable is not
+  sync_error_ignored,  // a sync that failed is taken for one that has not
+  local_linearizable,  // linearizable reads are answered from what the node has applied
+};
+
+// Situations that a campaign must reach. One that it misses is a gap in the faults or the workload.
 enum class Site : std::uint8_t {
-  write_acknowledged,
   write_through_follower,  // acknowledged by a node that does not lead
   write_refused,           // certainly not applied
   write_retried,           // after such a refusal, and then acknowledged
@@ -24,13 +33,11 @@ enum class Site : std::uint8_t {
   read_at_revision,
   read_compacted,  // refused for that
   compacted,
-  answer_late,  // after the client gave up
   refused_no_leader,
   refused_overloaded,
   refused_no_space,
   refused_stopping,
   refused_stale,  // a member that has not caught up answers nobody
-  leader_elected,
   leader_crashed,
   crash_in_init,  // before the cluster was there
   crash_of_all,
@@ -49,7 +56,6 @@ enum class Site : std::uint8_t {
   log_purged,
   actor_killed,
   paused,
-  partitioned,
   link_reset,
   connections_rejected,
   bytes_corrupted,
@@ -97,35 +103,10 @@ enum class Site : std::uint8_t {
   state_replaced_for_space,
   majority_full,
   filled_by_other_files,
-  sites_end,
-};
-inline constexpr std::size_t sites = static_cast<std::size_t>(Site::sites_end);
-[[nodiscard]] const char* to_string(Site site);
-
-struct Coverage {
-  std::array<std::uint64_t, sites> hits{};
-  void hit(Site site) noexcept { ++hits[static_cast<std::size_t>(site)]; }
-  [[nodiscard]] std::uint64_t of(Site site) const noexcept {
-    return hits[static_cast<std::size_t>(site)];
-  }
-};
-
-struct Counters {
-  std::uint64_t simulated_us = 0;
-  std::uint64_t healthy_us = 0;  // until the horizon
-  std::uint64_t faults = 0;
-  std::uint64_t boots = 0;
-  std::uint64_t changes = 0;  // revisions
-  std::uint64_t writes_done = 0;
-  std::uint64_t reads_done = 0;
-  std::uint64_t refused = 0;
-  std::uint64_t unknown = 0;
-  std::uint64_t bytes = 0;  // between nodes
-  std::uint64_t disk_operations = 0;
-  std::uint64_t wgl_steps = 0;
-  std::uint64_t wgl_undecided = 0;
-  Coverage coverage;
-  void add(const Counters& other);
+  revisions,
+  bytes_between_nodes,
+  file_system_calls,
+  end,
 };
 
 }  // namespace aspen::sim::node
