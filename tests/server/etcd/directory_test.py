@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """What etcd and its tools do to member/ gives what it gives with etcd, or a refusal whose advice
 works. Exit 77: no etcd, or nothing that restores its snapshots."""
+import filecmp
 import glob
 import os
 import shutil
@@ -305,6 +306,29 @@ class Released(DirectoryTest):
         os.rename(f"{self.member}/aspen", f"{self.one.data_dir}/aspen")
         self.serves("upgraded")
         self.assertEqual(os.listdir(self.one.data_dir), ["member"])
+
+    def test_the_data_stays_outside_a_member_folder_on_another_volume(self):
+        if not os.path.ismount("/dev/shm") or self.folder.startswith("/dev/shm"):
+            self.skipTest("needs /dev/shm as a second file system")
+        volume = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm"))
+        os.symlink(shutil.move(self.member, volume), self.member)
+        self.serves("later", then="upgraded")
+        self.assertIn("stays outside member/", self.one.log())
+        self.refuses("member/snap/db", program=ETCD)
+        self.serves("upgraded")
+
+    def test_the_self_signed_certificate_is_kept(self):
+        url = self.one.client_url.replace("http", "https")
+        flags = ["--auto-tls", "--listen-client-urls", url, "--advertise-client-urls", url]
+        self.one.start_ready(*flags, "--data-dir", f"{self.folder}/other")
+        self.one.stop()
+        made, old = f"{self.folder}/other/fixtures/client", f"{self.one.data_dir}/aspen/self-signed"
+        os.mkdir(old)
+        shutil.copy(f"{made}/cert.pem", f"{old}/client.crt")
+        shutil.copy(f"{made}/key.pem", f"{old}/client.key")
+        self.one.start_ready(*flags)
+        self.assertTrue(filecmp.cmp(f"{made}/cert.pem",
+                                    f"{self.one.data_dir}/fixtures/client/cert.pem"))
 
     def test_a_refusal_leaves_the_old_layout(self):
         [identity] = glob.glob(f"{self.one.data_dir}/aspen/*/identity")
