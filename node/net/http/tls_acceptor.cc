@@ -76,11 +76,12 @@ Result<std::unique_ptr<TlsAcceptor>> TlsAcceptor::make(CertificateSource& source
 }
 
 Result<void> TlsAcceptor::renew() {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard renewal(renewal_mutex_);
   Result<tls::SslContextPtr> context = make_context(*source_.current(), mutual_);
   if (!context) return tl::unexpected(context.error());
   if (mutual_ && certificate_optional_)
     ::SSL_CTX_set_verify(context->get(), SSL_VERIFY_PEER, nullptr);
+  const std::lock_guard lock(mutex_);
   context_ = std::move(*context);
   return {};
 }

@@ -44,6 +44,7 @@ class TlsAcceptor {
   LogSink* log_;
   const bool mutual_;
   const bool certificate_optional_;
+  std::mutex renewal_mutex_;    // orders renewals; the event loop must not wait while one is made
   std::mutex mutex_;            // guards the rest
   tls::SslContextPtr context_;  // connections hold the one that they began with
 };
