@@ -33,7 +33,7 @@ struct StateStoreFactory {
   std::function<std::unique_ptr<StateStoreSubject>()> make;
 };
 
-inline std::string name_of(const testing::TestParamInfo<StateStoreFactory>& info) {
+inline std::string state_store_name(const testing::TestParamInfo<StateStoreFactory>& info) {
   return info.param.name;
 }
 

@@ -6,7 +6,7 @@
 namespace aspen::contract {
 namespace {
 
-class MemorySubject final : public StateStoreSubject {
+class MemoryStateSubject final : public StateStoreSubject {
  public:
   StateStore& store() override { return store_; }
   void crash() override { store_.crash(0); }
@@ -23,8 +23,8 @@ class MemorySubject final : public StateStoreSubject {
 
 INSTANTIATE_TEST_SUITE_P(Memory, StateStoreContract,
                          testing::Values(StateStoreFactory{
-                             "Memory", [] { return std::make_unique<MemorySubject>(); }}),
-                         name_of);
+                             "Memory", [] { return std::make_unique<MemoryStateSubject>(); }}),
+                         state_store_name);
 
 TEST(MemoryStateStore, ACrashKeepsAsManyBatchesAsTheTestChooses) {
   MemoryStateStore store;

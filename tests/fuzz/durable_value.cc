@@ -46,7 +46,7 @@ void read_segment(std::string_view bytes) {
   if (!receipts.load(whole, {{"1", std::string(bytes)}})) return;
   std::vector<store::Operation> operations;
   receipts.prune(0);
-  receipts.save_log("/", true, operations);
+  receipts.save_log("/", operations);
   ASPEN_ASSERT(operations.size() <= 2);
 }
 

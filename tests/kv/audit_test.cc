@@ -21,12 +21,12 @@ class AuditedStore {
   Request next_request() {
     Prng& prng = requests.prng();
     requests.around(machine.store().compact_revision(), machine.store().revision());
-    const auto lease = static_cast<LeaseId>(1 + prng.below(3));
+    const auto id = static_cast<LeaseId>(1 + prng.below(3));
     PutRequest leased = put(requests.key() + "l", "leased");
-    leased.lease = lease;
+    leased.lease = id;
     const std::uint64_t choice = prng.below(20);
-    if (choice < 2) return LeaseGrantRequest{lease, 60};
-    if (choice < 3) return LeaseRevokeRequest{lease};
+    if (choice < 2) return LeaseGrantRequest{id, 60};
+    if (choice < 3) return LeaseRevokeRequest{id};
     if (choice < 4) return EraseRequest{leased.key, requests.range_end()};
     if (choice == 8) return requests.replacing_txn();
     return choice < 8 ? Request(leased) : requests.any();

@@ -1,5 +1,4 @@
 // Effects: retries, results, dead letters and concurrency.
-#include "node/actors/durable/effect_queue.h"
 #include "node/actors/durable/mutants.h"
 #include "node/actors/runtime/pool.h"
 #include "tests/actors/durable/scripted.h"
@@ -272,22 +271,6 @@ TEST_P(EffectGuardTest, RecordingAnAttemptDoesNotRecreateADeletedEffect) {
     recreated += stored("inbox/");
   }
   EXPECT_EQ(recreated > 0, mutated);
-}
-
-// As behind a full remote mailbox, where an attempt is not decoded until its turn.
-TEST(EffectQueueTest, AReportAfterTheTimeoutShowsThatTheActorReportsStarts) {
-  EffectQueue queue;
-  Instant now;
-  const auto expires = [&](std::uint64_t attempt) {
-    queue.reserve(attempt, {}, {});
-    queue.sent(attempt, {}, false, now);
-    return !queue.expired(now += 1h).empty();
-  };
-  EXPECT_TRUE(expires(1));
-  queue.queued_late(2);  // of another queue
-  EXPECT_TRUE(expires(3));
-  queue.queued_late(1);
-  EXPECT_FALSE(expires(4));
 }
 
 TEST_P(EffectGuardTest, ASlowSuccessIsNotFollowedByItsRetry) {

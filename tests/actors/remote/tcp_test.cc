@@ -222,7 +222,7 @@ TEST_F(TcpNodes, ALargeMessageDelaysNoSmallOneToAnotherActor) {
 TEST_F(TcpNodes, WhenANodeIsGivenUpEachRequestIsAnsweredAndEachMessageReported) {
   NodeOptions impatient = watched();
   impatient.failure_timeout = 1s;
-  impatient.timing = {.heartbeat_interval = 100ms, .failure_timeout = 500ms};
+  impatient.timing = {.heartbeat_interval = 100ms, .silence_max = 500ms};
   here.reset();
   here = start_node("here", free_address(), address, std::move(impatient));
   expose_counter();

@@ -65,7 +65,7 @@ class RocksdbSubject final : public StateStoreSubject {
 INSTANTIATE_TEST_SUITE_P(Rocksdb, StateStoreContract,
                          testing::Values(StateStoreFactory{
                              "Rocksdb", [] { return std::make_unique<RocksdbSubject>(); }}),
-                         name_of);
+                         state_store_name);
 
 // ---- RocksDB alone
 
