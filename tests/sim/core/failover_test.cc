@@ -84,11 +84,12 @@ TEST(Failover, SplitVoteDoesNotCostAnElectionTimeout) {
 
 TEST(Failover, LiveLeaderBehindARejectingFirewallIsReplacedSafely) {
   for_each_scenario([](Scenario& s) {
-    s.isolate_leader();
+    const Cut cut = s.isolate_leader();
     s.report_down(s.world.nodes() - 1, 50 * millisecond);
     EXPECT_TRUE(s.replaced_within(300 * millisecond));
     EXPECT_EQ(s.world.replica(s.leader).soft().role, raft::RoleState::leader);
     s.world.run_for(3 * second);
+    s.world.join(cut);
   });
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "node/base/assert.h"
+#include "node/base/membership.h"
 #include "tests/sim/core/operator.h"
 #include "tests/sim/core/replica.h"
 
@@ -15,6 +16,16 @@ std::optional<raft::PeerMetrics> peer_in(const raft::Core& core, NodeId id) {
     if (peer.peer.id == id) return peer;
   }
   return std::nullopt;
+}
+
+// How many voters of `config` are none in `other`.
+std::size_t voters_beyond(const Config& config, const Config& other) {
+  std::size_t count = 0;
+  for (const Member& member : config.members) {
+    const Member* same = other.find(member.peer.id);
+    if (member.role == Role::voter && (same == nullptr || same->role != Role::voter)) ++count;
+  }
+  return count;
 }
 
 }  // namespace
@@ -103,6 +114,13 @@ void Replica::check_change(const std::vector<Entry>& append) {
       world_.violate("one change at a time",
                      fmt::format("n{} appends {} behind {}, committed is {}", node_ + 1,
                                  entry.id.index.value, newest.value, metrics.commit.index.value));
+    }
+    const Config before = core_->config_at(entry.id.index - 1).config;
+    const Config after = decode_config(entry.payload.view()).value();
+    const std::size_t changed = voters_beyond(before, after) + voters_beyond(after, before);
+    if (changed > 1 && !after.joint()) {
+      world_.violate("several voters change only through a joint configuration",
+                     fmt::format("n{}, entry {}", node_ + 1, entry.id.index.value));
     }
     newest = entry.id.index;
   }
