@@ -60,9 +60,9 @@ struct RunOptions {
   Profile profile = Profile::swarm;
   Time horizon = 0;  // when all faults heal; 0: the level's default
   Reduction reduction = {};
-  bool outside = false;        // omits the Raft core's checks of single messages
-  std::string mutant = {};     // the active one, for the replay command
-  std::FILE* trace = nullptr;  // receives every event
+  bool outside = false;     // omits the Raft core's checks of single messages
+  std::string mutant = {};  // the active one, for the replay command
+  FILE* trace = nullptr;    // receives every event
   Begun* begun = nullptr;
 };
 
