@@ -3,7 +3,7 @@
 #                [WAITS | COMPACT])
 #       the static library aspen_NAME from the *.cc files of the current folder and of its ROOMS;
 #       MUTANTS: those with mutants.h or failpoint.h are compiled apart from the rest and named in
-#       its property ASPEN_MUTANTS, as a program has others in their place (tests/sim/node);
+#       its property ASPEN_MUTANTS, as a program has others in their place (tests/sim);
 #       WAITS: its programs wait for a network most of their time, so it is made small, not fast,
 #       which takes a fifth less to compile; COMPACT: likewise, but it stays optimised under the
 #       sanitizers, because its tests compute
@@ -80,7 +80,7 @@ if(ASPEN_FUZZ)
 endif()
 
 set(ASPEN_INSTALLED aspen-node aspen-etcd aspenctl aspen-operator)
-set(ASPEN_JEMALLOC aspen-node aspen-etcd aspen-bench aspen-sim aspen-sim-node)
+set(ASPEN_JEMALLOC aspen-node aspen-etcd aspen-bench aspen-sim aspen-sim-mutants)
 
 set(ASPEN_WARNINGS -Wall -Wextra -Wconversion -Wshadow -Wold-style-cast -Wswitch-enum
     -Wnon-virtual-dtor -Woverloaded-virtual)

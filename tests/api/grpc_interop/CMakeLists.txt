@@ -18,5 +18,5 @@ add_library(aspen_test_service STATIC test_server.cc test_service.cc)
 target_link_libraries(aspen_test_service PUBLIC aspen_client_port aspen_test_service_proto)
 target_compile_options(aspen_test_service PRIVATE ${ASPEN_WARNINGS} -O0 -g0)
 
-aspen_test(grpc_cases_test LABEL unit DEPS aspen_test_service)
+aspen_test(grpc_cases_test LABEL contract DEPS aspen_test_service)
 aspen_program(aspen-test-service SOURCES main.cc DEPS aspen_test_service)
