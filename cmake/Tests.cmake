@@ -1,19 +1,20 @@
 # The functions that declare tests.
 #   aspen_test(NAME LABEL label [SHORT | EXTENDED] [TIMEOUT seconds] [SOURCES file...]
-#              [DEPS target...] [DEFINITIONS definition...] [PARTS test=suites...] [COMPUTES] [ALONE])
-#       the GoogleTest cases in the *_test.cc files of the current folder (or SOURCES), as one ctest;
-#       it exits 77 (skipped) when every test that ran was skipped. PARTS: suites that are a ctest of
-#       their own, as in tls_test=Tls*:Certificates*. COMPUTES: it is worth optimising.
-#       The unit tests of a layer share the program LAYER_tests, and its contract tests the program
-#       contract_tests, so that their headers are parsed once. ALONE, or another label: the program NAME
+#              [DEPS target...] [DEFINITIONS name...] [PARTS test=suites...] [COMPUTES] [ALONE])
+#       the GoogleTest cases in the *_test.cc files of the current folder (or SOURCES), as one
+#       ctest; it exits 77 (skipped) when every test that ran was skipped. PARTS: suites that are
+#       a ctest of their own, as in tls_test=Tls*:Certificates*. COMPUTES: it is worth optimising;
+#       in a shared program, the first test decides. The unit tests of a layer share the program
+#       LAYER_tests, and contract tests the program contract_tests, so that their headers are
+#       parsed once. With ALONE or another label, the program is NAME
 #   aspen_script_test(NAME LABEL label [SHORT | EXTENDED] [TIMEOUT s] [NEEDS target...] COMMAND ...)
 #       any other program as a ctest; exit status 77 means skipped. Its environment has ASPEN_BIN,
 #       the folder of the built programs, and ASPEN_SOURCE, the checkout
 #   aspen_python_test(NAME [SCRIPT file argument...] ...)
 #       the same for a Python script of the current folder, by default NAME.py
-#   The tiers: plain `tests/run` runs the unit and tidy tests and those marked SHORT. --quick adds the
-#       other unmarked ones. --all adds those marked EXTENDED, which are slow or need a tool of
-#       docker/packages-test-all.txt
+#   The tiers: plain `tests/run` runs the unit and tidy tests and those marked SHORT. --quick adds
+#       the other unmarked ones. --all adds those marked EXTENDED, which are slow or need a tool
+#       of docker/packages-test-all.txt
 #   aspen_tests_give_way(TEST...)
 #       these compute under `nice`, and no clock decides whether they pass. They run beside the
 #       others, on what those leave of the processors. All of label sim do
