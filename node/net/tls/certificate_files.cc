@@ -179,7 +179,8 @@ void FileCertificates::poll() {
 Checked<AcceptedCertificates> FileCertificates::accept(const Certificates& read) const {
   if (!options_.crl_file.empty() && parse_crls(read.crl).empty()) {
     return fault(Code::invalid_argument, flag_of(options_.use, "crl") + " " + options_.crl_file,
-                 "expected certificate revocation lists in PEM or DER");
+                 "expected certificate revocation lists, all in PEM or all in DER: a list is "
+                 "truncated, or the file is not UTF-8 or has indented or joined lines");
   }
   auto accepted = (tolerates_ ? check_loadable : check)(read, options_.paths, options_.use,
                                                         ports_.clock.wall());

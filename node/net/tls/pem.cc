@@ -5,10 +5,11 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
+#include "node/base/written_text.h"
 
 namespace aspen::net::tls {
 
@@ -25,21 +26,30 @@ struct Block {
   ~Block() { ::OPENSSL_cleanse(der.data(), der.size()); }
 };
 
-// Nothing if a block cannot be read. Safety: OpenSSL skips a block whose first line is indented, so
-// each BEGIN must yield a block, or a CA or a revocation list would be dropped silently.
-std::optional<std::vector<Block>> blocks_of(std::string_view content) {
-  std::size_t at = content.find(begin_mark);
-  if (at == std::string_view::npos) return std::vector{Block{"", false, std::string(content)}};
-  const BioPtr bio(::BIO_new_mem_buf(content.data(), static_cast<int>(content.size())));
+// Safety: OpenSSL skips whatever is no block, such as DER, UTF-16 or an indented BEGIN. So a PEM
+// file must be text, and each BEGIN must yield a block, or a CA or a revocation list would be
+// dropped.
+Result<std::vector<Block>> blocks_of(std::string_view content) {
+  if (content.find(begin_mark) == std::string_view::npos)
+    return std::vector{Block{"", false, std::string(content)}};
+  Result<std::string> decoded = decode_written_text(content);
+  if (!decoded) return tl::unexpected(decoded.error());
+  Block whole{"", false, *std::move(decoded)};
+  std::string& text = whole.der;
+  replace_all(text, "\xef\xbb\xbf", "");  // of concatenated files
+  const BioPtr bio(::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
   std::vector<Block> blocks;
-  for (; at != std::string_view::npos; at = content.find(begin_mark, at + 1)) {
+  for (auto at = text.find(begin_mark); at != text.npos; at = text.find(begin_mark, at + 1)) {
     char* label = nullptr;
     char* header = nullptr;
     unsigned char* der = nullptr;
     long der_bytes = 0;
     const int read = ::PEM_read_bio(bio.get(), &label, &header, &der, &der_bytes);
     ::ERR_clear_error();
-    if (read != 1) return std::nullopt;
+    if (read != 1) {
+      return fail(Code::invalid_argument,
+                  "a PEM block is truncated or malformed, or has indented, joined or empty lines");
+    }
     Block& block = blocks.emplace_back();
     block.label = label;
     block.encrypted = *header != '\0' || block.label == PEM_STRING_PKCS8;
@@ -60,18 +70,17 @@ std::string not_found(const std::string& wanted, const Block& first) {
   const std::string other =
       first.label.empty() ? "" : ", only '" + first.label.substr(0, label_bytes_max) + "'";
   return "no " + wanted + " found" + other +
-         ": expected PEM in UTF-8, or DER. Convert PKCS #7 and PKCS #12 files with openssl";
+         ": expected PEM in UTF-8, or one unencrypted DER object. Convert other files, such as "
+         "PKCS #7 and PKCS #12, with openssl";
 }
 
 }  // namespace
 
 PemContent parse_pem(std::string_view content) {
   PemContent parsed;
-  const std::optional<std::vector<Block>> blocks = blocks_of(content);
+  const Result<std::vector<Block>> blocks = blocks_of(content);
   if (!blocks) {
-    parsed.no_certificates = parsed.no_keys =
-        "a PEM block is truncated or malformed: its BEGIN and END marks need lines of their own, "
-        "without indentation";
+    parsed.no_certificates = parsed.no_keys = blocks.error().what;
     return parsed;
   }
   for (const Block& block : *blocks) {

@@ -58,6 +58,7 @@ TEST_F(Pem, CertificatesAreFoundHoweverTheFileWasSaved) {
       "subject=CN = M\xfcller\nissuer=CN = authority\n" + both,
       one.key + both,
       one.certificate + "\xef\xbb\xbf" + two.certificate,
+      one.certificate + "\r\n\xef\xbb\xbf" + two.certificate,
       replaced(both, " CERTIFICATE", " TRUSTED CERTIFICATE"),
       replaced(both, " CERTIFICATE", " X509 CERTIFICATE"),
   };
@@ -108,8 +109,18 @@ TEST_F(Pem, ACertificateInDerIsTaken) {
 TEST_F(Pem, NoBlockIsSkippedSilently) {
   for (const std::string& content :
        {"  " + both, one.certificate + " " + two.certificate, replaced(both, "\n", " "),
-        replaced(both, "-----\n-----", "----------"), replaced(both, "\n", "\r")}) {
+        replaced(both, "-----\n-----", "----------")}) {
     EXPECT_TRUE(parse_pem(content).no_certificates.starts_with("a PEM block")) << content;
+  }
+}
+
+TEST_F(Pem, NothingButTextStandsBesideABlock) {
+  const Chain chain = parse_chain(two.certificate);
+  const std::string der =
+      written([&chain](BIO* bio) { return ::i2d_X509_bio(bio, chain[0].get()); });
+  for (const std::string& other : {der, as_utf16(two.certificate), std::string(99, '\0')}) {
+    for (const std::string& content : {one.certificate + other, other + "\n" + one.certificate})
+      EXPECT_TRUE(parse_pem(content).no_certificates.ends_with("save it as UTF-8"));
   }
 }
 
