@@ -9,6 +9,8 @@ std::string encode_base64(std::string_view bytes) {
 }
 
 std::optional<std::string> decode_base64(std::string_view text, Base64Syntax syntax) {
+  // Abseil would skip blanks and take dots for padding, so that plain text could pass.
+  if (text.find_first_of(" \t\v\f.") != std::string_view::npos) return std::nullopt;
   const absl::string_view input(text.data(), text.size());
   std::string bytes;
   if (!absl::Base64Unescape(input, &bytes) && !absl::WebSafeBase64Unescape(input, &bytes))

@@ -10,7 +10,7 @@ namespace aspen {
 
 enum class Base64Syntax : std::uint8_t {
   canonical,  // only what encode_base64() writes, so that one content has one text
-  lenient,    // also the URL alphabet; padding is optional, and white space is skipped
+  lenient,    // also the URL alphabet; padding is optional, and line breaks are skipped
 };
 
 // The standard alphabet, with padding and without line breaks.

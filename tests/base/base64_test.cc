@@ -47,13 +47,14 @@ TEST(Base64, RefusesTextThatNoEncoderGives) {
   EXPECT_EQ(decode_base64("Zm9="), std::nullopt);
 }
 
-TEST(Base64, LenientTakesBothAlphabetsWhiteSpaceAndOptionalPadding) {
+TEST(Base64, LenientTakesBothAlphabetsLineBreaksAndOptionalPadding) {
   using namespace std::string_view_literals;
-  for (const char* text : {"+/8=", "-_8=", "-_8", " +/\r\n8\n=\n", "+/9"}) {
+  for (const char* text : {"+/8=", "-_8=", "-_8", "+/\r\n8\n=\n", "+/9"}) {
     EXPECT_EQ(decode_base64(text, Base64Syntax::lenient), "\xfb\xff") << text;
   }
-  for (const std::string_view text : {"Z"sv, "Zm9vY"sv, "Zg==="sv, "Zg==Zg=="sv, "Zm9*"sv,
-                                      "Zm9v\0Zg"sv, "Zg==\0Zg"sv, "Zm9\xff"sv}) {
+  for (const std::string_view text :
+       {"Z"sv, "Zm9vY"sv, "Zg==="sv, "Zg==Zg=="sv, "Zm9*"sv, "hello world"sv, "AA.."sv, " "sv,
+        "Zm9v\t"sv, "Zm9v\0Zg"sv, "Zg==\0Zg"sv, "Zm9\xff"sv}) {
     EXPECT_EQ(decode_base64(text, Base64Syntax::lenient), std::nullopt) << text;
   }
 }

@@ -28,7 +28,7 @@ TEST(Timestamp, AcceptsTheExamplesOfTheRfc) {
 TEST(Timestamp, AcceptsTheSpellingsOfIso8601) {
   for (const char* text :
        {"2031-04-01T12:30Z", "20310401T123000Z", "20310401T1430+02", "2031-04-01T14:30:00+0200",
-        "2031-04-01 12:30Z", "2031-04-01T12:29:60Z"}) {
+        "2031-04-01 12:30Z", "2031-04-01 14:30:00 +0200", "2031-04-01T12:29:60Z"}) {
     EXPECT_EQ(parse_time(text), half_past_twelve) << text;
   }
 }
