@@ -16,6 +16,7 @@
 
 #include "node/actors/durable/schema.h"
 #include "node/actors/remote/message_kind.h"
+#include "node/actors/runtime/options.h"
 
 namespace aspen::durable {
 
@@ -225,6 +226,14 @@ template <class T, T value>
 template <class T, class... Above>
 void add_positions(Schema& schema, const std::string& path);
 
+// The name under which an enum is stored.
+template <class T>
+inline constexpr std::string_view stored_enum_name = remote::name_of<T>();
+template <>
+inline constexpr std::string_view stored_enum_name<actor::RestartStrategy> = "Together";
+template <>
+inline constexpr std::string_view stored_enum_name<actor::OverflowStrategy> = "WhenFull";
+
 template <class T, std::size_t... I>
 void add_enumerators(Schema& schema, const std::string& path, std::index_sequence<I...>) {
   static constexpr std::array texts{enumerator_text<T, static_cast<T>(I)>()...};
@@ -234,7 +243,7 @@ void add_enumerators(Schema& schema, const std::string& path, std::index_sequenc
     if (!name.empty()) schema.positions.push_back({path + "::" + std::string(name), i});
   }
   if (schema.positions.size() == first) return;
-  schema.positions.push_back({path + ": enum " + std::string(remote::name_of<T>()), 0,
+  schema.positions.push_back({path + ": enum " + std::string(stored_enum_name<T>), 0,
                               path + "#enum", schema.positions.size() - first});
 }
 // Compilers agree only on the name of a struct that is no template.

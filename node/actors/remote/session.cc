@@ -187,7 +187,9 @@ void Session::answer(const Caller& caller, void (*write)(Encoder&, const void*),
 void Session::write_reply(std::uint64_t number, void (*write)(Encoder&, const void*),
                           const void* answer) {
   const Written head{EntryKind::reply, number, 0};
-  Error error{Code::connection_lost, "the reply was dropped: the send buffer is full"};
+  static constexpr Error dropped{Code::connection_lost,
+                                 "the reply was dropped: the send buffer is full"};
+  Error error = dropped;
   if (outbox_.held_bytes() < 4 * limits_.waiting_bytes_max) {
     const auto from = write_entry(head, [&](Encoder& out) { write(out, answer); });
     if (from) return outbox_.commit_alone(*from);

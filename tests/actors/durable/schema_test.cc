@@ -119,6 +119,16 @@ TEST(SchemaTest, RefusesWhatHasMovedToAnotherNumber) {
   EXPECT_EQ(upgraded<Cart<Appended>>(Cart<Status>{{Status::paid}}).items.at(0), Appended::settled);
 }
 
+TEST(SchemaTest, TheLibrarysEnumsAreReadAsRelease05StoredThem) {
+  enum class Together : std::uint8_t { one, all, later };
+  enum class WhenFull : std::uint8_t { refuse_new, refuse_oldest };
+  EXPECT_EQ(upgraded<Cart<actor::RestartStrategy>>(Cart<Together>{{Together::all}}).items.at(0),
+            actor::RestartStrategy::one_for_all);
+  EXPECT_EQ(upgraded<Cart<actor::OverflowStrategy>>(Cart<WhenFull>{{WhenFull::refuse_oldest}})
+                .items.at(0),
+            actor::OverflowStrategy::drop_oldest);
+}
+
 TEST(SchemaTest, AnOlderReleaseKeepsTheNumbersThatItDoesNotKnow) {
   const std::string once = Loaded<Item>(saved(Order<Status>{1, Status::paid})).save();
   EXPECT_EQ(Loaded<Item>(once).save(), once);
