@@ -33,7 +33,6 @@ Client::Status decode_client_status(const Json& object) {
     if (text_at(object, "/status/access") == name) status.access = access;
   }
   status.legacy_access_to = text_at(object, "/status/legacyAccessTo");
-  status.revocation_blocked = text_at(object, "/status/revocationBlocked");
   return status;
 }
 
@@ -69,13 +68,15 @@ tl::expected<Client, std::string> decode_client(const Json& object) {
 Json encode(const Client::Status& status) {
   constexpr std::size_t message_max = 1024;  // as the schema takes it at most
   ASPEN_ASSERT(status.message.size() <= message_max);
-  Json out = {{"ready", status.ready}, {"message", nullptr},        {"notAfter", nullptr},
-              {"access", nullptr},     {"legacyAccessTo", nullptr}, {"revocationBlocked", nullptr}};
+  Json out = {{"ready", status.ready},
+              {"message", nullptr},
+              {"notAfter", nullptr},
+              {"access", nullptr},
+              {"legacyAccessTo", nullptr}};
   for (const auto& [access, name] : client_access_names) {
     if (status.access == access) out["access"] = name;
   }
   if (!status.legacy_access_to.empty()) out["legacyAccessTo"] = status.legacy_access_to;
-  if (!status.revocation_blocked.empty()) out["revocationBlocked"] = status.revocation_blocked;
   if (!status.message.empty()) out["message"] = status.message;
   if (status.not_after != 0) out["notAfter"] = to_timestamp(status.not_after);
   return out;

@@ -37,7 +37,6 @@ struct Client {
     Access access = Access::none;
     // "namespace/name" of the cluster to which release 0.5.0 gave it full access; empty: none.
     std::string legacy_access_to{};
-    std::string revocation_blocked{};  // why its access could not be ended now; empty: it could
     friend bool operator==(const Status&, const Status&) = default;
   } status;
 };

@@ -21,6 +21,8 @@ namespace {
 constexpr Duration renewal_check = std::chrono::hours(1);
 // A first list that is empty announces nothing, but its namespace may have access to lose.
 constexpr Duration unlisted_check = std::chrono::seconds(30);
+// The restart of a pod does not wake this reconciler.
+constexpr Duration held_check = std::chrono::seconds(5);
 constexpr Duration client_retry = std::chrono::seconds(1);
 
 plan::IssuedCertificate issued_from(const CertificateFacts& leaf) {
@@ -57,13 +59,14 @@ class ClientReconciler::ClientPass {
     if (!current) return ReconcileResult::suspend(caches_follow);
     read_ca();
     if (ca_) record_certificates(clients);
-    if (cluster_) revocation_obstacle_ = revocation_obstacle(api_, *cluster_);
     for (const api::Client& client : clients.all) {
       if (stop_.stop_requested() || !ports_.leads()) return {true, client_retry};
       reconcile_client(client);
     }
     if (ca_) revoke_certificates(clients);
+    const bool holds = hold_deletions();
     if (failed_) return {true, client_retry};
+    if (holds) return {false, held_check};
     if (!listed && ca_) return {false, unlisted_check};
     return {false, clients.all.empty() ? Duration() : renewal_check};
   }
@@ -151,6 +154,33 @@ class ClientReconciler::ClientPass {
       ports_.events.record(std::move(event));
     }
     failed_ = failed_ || !record_.certificates.saved();
+  }
+
+  // See revocation.h. True if a deletion waits.
+  [[nodiscard]] bool hold_deletions() {
+    const bool pods_known = ports_.caches.store(resources::pods).synced(key_.space);
+    const bool exposed = ca_ && accepts_revoked(api_, cluster_ ? &*cluster_ : nullptr);
+    bool holds = false;
+    for (const Object& object : ports_.caches.store(resources::aspen_clients).of_cluster(key_)) {
+      if (!exposed && field(*object, {"metadata", "finalizers"}) == nullptr) continue;
+      const auto client = api::decode_client(*object);
+      if (!client) continue;
+      const bool deleting = field(*object, {"metadata", "deletionTimestamp"}) != nullptr;
+      const bool wanted = exposed && record_.certificates.index.has_certificate(*client);
+      holds = holds || (deleting && (wanted || !pods_known));
+      if (!pods_known) continue;
+      ClusterApi api = api_in(client->space);
+      if (const ApiResult<void> set = set_revocation_finalizer(api, *object, wanted); !set)
+        note_failure(*client, set.error());
+      if (!deleting || !wanted) continue;
+      api::Client::Status status = client->status;
+      status.ready = false;
+      status.message =
+          "the deletion waits until the members have restarted with the revocation list: the "
+          "cluster must exist, be healthy and not be paused";
+      write_status(api, *client, status);
+    }
+    return holds;
   }
 
   // The CA that the client may use. The error is the message for its status.
@@ -268,22 +298,30 @@ class ClientReconciler::ClientPass {
       failed_ = true;
       return;
     }
-    ClusterApi api({ports_.api, ports_.caches, ports_.clock}, {client.space, key_.name},
-                   record_.own_writes, stop_);
-    api::Client::Status status = status_of(api, client);
+    ClusterApi api = api_in(client.space);
+    write_status(api, client, status_of(api, client));
+  }
+
+  [[nodiscard]] ClusterApi api_in(const std::string& space) const {
+    return {
+        {ports_.api, ports_.caches, ports_.clock}, {space, key_.name}, record_.own_writes, stop_};
+  }
+
+  void write_status(ClusterApi& api, const api::Client& client, api::Client::Status status) {
     status.message.resize(std::min<std::size_t>(status.message.size(), 1024));
-    // A limited certificate loses its permissions with its user, which needs no restart.
-    if (status.access == api::Client::Access::full)
-      status.revocation_blocked = revocation_obstacle_;
     if (status == client.status || stop_.stop_requested()) return;
     Patch patch;
     patch.subresource = "status";
     patch.body = {{"status", api::encode(status)}};
     const ApiResult<Json> patched = api.patch(resources::aspen_clients, client.name, patch);
     if (patched || patched.error().kind == ApiErrorKind::not_found) return;
+    note_failure(client, patched.error());
+  }
+
+  void note_failure(const api::Client& client, const ApiError& error) {
     failed_ = true;
-    ports_.log.warn("clients", to_string(patched.error()),
-                    {{"client", client.space + "/" + client.name}});
+    if (error.kind == ApiErrorKind::conflict) return;
+    ports_.log.warn("clients", to_string(error), {{"client", client.space + "/" + client.name}});
   }
 
   const ReconcilerPorts& ports_;
@@ -296,7 +334,6 @@ class ClientReconciler::ClientPass {
   IndexWriter::Secrets secrets_;
   std::optional<SecretContent> ca_;  // the content of the CA's Secret
   std::set<std::string> withdrawn_;  // uids of clients that are not entitled to their certificate
-  std::string revocation_obstacle_;
   AccessWriter::RoleErrors access_errors_;
   bool failed_ = false;  // something must be tried again that no event will announce
 };

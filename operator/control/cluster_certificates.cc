@@ -65,11 +65,18 @@ StepResult<> ClusterCertificates::issue() {
 }
 
 std::string ClusterCertificates::revocation_trouble() const {
-  const Object crl = ports_.api.seen(resources::secrets, plan::crl_secret_name(cluster_.name));
-  const std::string obstacle = revocation_obstacle(ports_.api, cluster_);
-  if (obstacle.empty() || crl == nullptr) return {};
-  const bool matters = is_true(*crl, {"immutable"}) || !read_index({}, crl.get()).revoked().empty();
-  return matters ? "Revocations have no effect, because " + obstacle : "";
+  const std::string name = plan::crl_secret_name(cluster_.name);
+  const Object crl = ports_.api.seen(resources::secrets, name);
+  if (!in_use() || crl == nullptr) return {};
+  // A kubelet stops watching an immutable Secret.
+  if (is_true(*crl, {"immutable"})) {
+    return "Secret " + name +
+           " is immutable, so no certificate can be revoked: delete it, and then restart the pods";
+  }
+  if (!cluster_.spec.paused || !accepts_revoked(ports_.api, &cluster_)) return {};
+  if (read_index({}, crl.get()).revoked().empty()) return {};
+  return "The members accept revoked certificates until they restart with the revocation list: "
+         "resume the paused cluster";
 }
 
 StepResult<> ClusterCertificates::write_crl() {

@@ -1,16 +1,24 @@
-// Whether a revocation would reach a cluster's members. If not, the AspenClients whose access only
-// the revocation list can end say so in their status, and the chart's admission policy refuses
-// their deletion: a withdrawal takes effect, or fails.
+// Pods that the operator of 0.5.0 created do not mount the revocation list, so a revocation takes
+// effect only once they have restarted, which a pause or a sick member may hold up for any time.
+//
+// Invariant: an AspenClient does not disappear while such a pod accepts its certificate. A
+// finalizer holds it, and depends on nothing but the pods, the index and whether authentication is
+// enforced.
 #pragma once
-
-#include <string>
 
 #include "operator/api/aspen_cluster.h"
 #include "operator/control/cluster_api.h"
 
 namespace aspen::control {
 
-// Why the members cannot load a new revocation list, with the remedy; empty: they can.
-[[nodiscard]] std::string revocation_obstacle(const ClusterApi& api, const api::Cluster& cluster);
+inline constexpr const char* revocation_finalizer = "aspen.io/revocation";
+
+// Whether a member would give a revoked certificate all permissions. `cluster` is null if it is
+// absent: its pods may have been orphaned.
+[[nodiscard]] bool accepts_revoked(const ClusterApi& api, const api::Cluster* cluster);
+
+// Adds or removes the finalizer. A client that is being deleted cannot gain it.
+[[nodiscard]] ApiResult<void> set_revocation_finalizer(ClusterApi& api, const Json& client,
+                                                       bool wanted);
 
 }  // namespace aspen::control

@@ -83,6 +83,12 @@ std::size_t CertificateIndex::update(const std::vector<api::Client>& allowed,
   return by_expiry.size();
 }
 
+bool CertificateIndex::has_certificate(const api::Client& client) const {
+  return std::ranges::any_of(entries_, [holder = holder_of(client)](const auto& each) {
+    return each.second.holder == holder;
+  });
+}
+
 bool CertificateIndex::is_revoked(const std::string& serial) const {
   const auto found = entries_.find(serial);
   return found != entries_.end() && found->second.revoked;

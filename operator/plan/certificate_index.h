@@ -48,6 +48,8 @@ class CertificateIndex {
 
   [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }
   [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
+  // Whether the client has a certificate that has not expired, revoked or not.
+  [[nodiscard]] bool has_certificate(const api::Client& client) const;
   [[nodiscard]] bool is_revoked(const std::string& serial) const;
   // Serial numbers by issuer.
   [[nodiscard]] std::map<std::string, std::vector<std::string>> revoked() const;

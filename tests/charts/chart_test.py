@@ -156,7 +156,7 @@ class Rendering(unittest.TestCase):
                  for rule in policy["spec"]["matchConstraints"]["resourceRules"]]
         self.assertEqual([rule["resources"] for rule in rules],
                          [["aspenclusters"], ["namespaces"], ["namespaces"],
-                          ["persistentvolumeclaims", "secrets"], ["aspenclients"], ["secrets"]])
+                          ["persistentvolumeclaims", "secrets"], ["secrets"]])
         self.assertEqual([rule["operations"] for rule in rules[:4]], [["DELETE"]] * 4)
         self.assertFalse(kinds(render("--set", "crds.enabled=false"), "ValidatingAdmissionPolicy"))
 

@@ -148,12 +148,6 @@ spec:
                   description: >-
                     Namespace and name of the cluster to which release 0.5.0 or earlier gave this client full
                     access. The operator renews that certificate without spec.fullAccess.
-                revocationBlocked:
-                  type: string
-                  maxLength: 256
-                  description: >-
-                    Why the members could not revoke this client's full access. While it is set, the chart's
-                    admission policy rejects the client's deletion, and changes that would withdraw its access.
                 notAfter:
                   type: string
                   format: date-time

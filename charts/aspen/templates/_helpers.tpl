@@ -99,7 +99,7 @@ labels. Finalizers: some API servers ask for that right where an owner's deletio
   verbs: [patch]
 - apiGroups: [aspen.io]
   resources: [aspenclients]
-  verbs: [list, watch]
+  verbs: [list, watch, patch]
 - apiGroups: [aspen.io]
   resources: [aspenclients/status]
   verbs: [patch]

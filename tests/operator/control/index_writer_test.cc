@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "node/base/base64.h"
+#include "operator/control/revocation.h"
 #include "tests/operator/control/client_fixture.h"
 
 namespace aspen::control {
@@ -220,21 +221,28 @@ TEST_F(RevocationTest, AListThatCannotReachTheMembersDegradesTheCluster) {
   EXPECT_TRUE(is_degraded_by("c-crl is immutable"));
 }
 
-TEST_F(RevocationTest, AClientWithFullAccessSaysWhyItCouldNotBeRevoked) {
-  const auto obstacle = [this] { return look_at("blue", "shop").revocation_blocked; };
-  ask_full("blue", "shop");
+TEST_F(RevocationTest, AClientOutlastsEveryPodThatAcceptsItsCertificate) {
+  const auto is_held = [this](const char* name) {
+    for (int i = 0; i < 2; ++i) reconcile();
+    const Json client = world_.kube.get(resources::aspen_clients, {"green", name});
+    return has(to_text(client), revocation_finalizer);
+  };
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  ask_full("green", "shop");
+  ask("green", "idle", {{"clusterNamespace", "blue"}});
   mount("config");
-  EXPECT_EQ(obstacle(), "") << "the operator may restart the pod";
-  world_.ask_for(1, {{"version", "0.4.0"}});
-  EXPECT_TRUE(has(obstacle(), "spec.version"));
+  EXPECT_TRUE(is_held("shop"));
+  EXPECT_FALSE(is_held("idle")) << "it has no certificate";
+  const std::string serial = serial_of("green", "shop");
   world_.ask_for(1, {{"paused", true}});
-  EXPECT_TRUE(has(obstacle(), "resume the paused cluster"));
-  mount("crl");
-  EXPECT_EQ(obstacle(), "");
-  edit_secret("c-crl", R"({"immutable": true})");
-  EXPECT_TRUE(has(obstacle(), "c-crl is immutable"));
+  EXPECT_TRUE(is_held("shop")) << "without its namespace in the list, and without its Secret";
+  edit_client("green", "shop", R"({"metadata": {"deletionTimestamp": "2031-04-01T12:30:00Z"}})");
+  EXPECT_TRUE(is_held("shop") && is_revoked(serial));
+  EXPECT_TRUE(has(look_at("green", "shop").message, "the deletion waits"));
   world_.kube.erase(resources::aspen_clusters, world_.key);
-  EXPECT_EQ(obstacle(), "") << "its namespace can be deleted";
+  EXPECT_TRUE(is_held("shop")) << "its pods were orphaned";
+  mount("crl");
+  EXPECT_FALSE(is_held("shop"));
 }
 
 TEST_F(RevocationTest, AnInheritedAccessEndsWithTheFieldThatReplacedIt) {

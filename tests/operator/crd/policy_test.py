@@ -6,8 +6,7 @@ import time
 
 import api_server
 from cluster import wait_until
-from crd_test import (BACKUPS_CRD, CLIENT_PATH, CLIENTS_CRD, CLUSTERS, CRD, SOURCE, STRICT, backup,
-                      client, cluster, merge)
+from crd_test import BACKUPS_CRD, CLUSTERS, CRD, SOURCE, STRICT, backup, cluster, merge
 from pod_permission_test import guarded
 from verdict import check, must, run_main, skip_without, told
 
@@ -179,32 +178,8 @@ def require_pod_permission(server):
          "spec.backup.to needs")
 
 
-def protect_revocation(server):
-    """The test writes the client's status as the operator does."""
-    must(server.kubectl("apply", "-f", os.path.join(SOURCE, REVOCATION)))
-    shop = f"{CLIENT_PATH}/shop"
-    server.call("POST", CLIENT_PATH + STRICT, client("shop", {"cluster": "c", "fullAccess": True}))
-    merge(server, f"{shop}/status{STRICT}", {"status": {"revocationBlocked": "it is paused"}})
-    wait_until(lambda: server.call("DELETE", f"{shop}?dryRun=All")[0] == 403, "the policy holds")
-    told(server.kubectl("delete", "aspenclients", "--all"), 1, "revoked, because it is paused")
-    withdrawals = ({"cluster": "d"}, {"clusterNamespace": "other"}, {"fullAccess": False},
-                   {"fullAccess": None})
-
-    def change(spec):
-        return merge(server, f"{shop}?dryRun=All", {"spec": spec})[0]
-    for spec in withdrawals:
-        check(change(spec) == 403, f"{spec} is admitted")
-    for spec in ({"clusterNamespace": "default"}, {"serviceAccountName": "app"}):
-        check(change(spec) == 200, f"{spec} is rejected")
-    must(server.kubectl("patch", "aspenclient", "shop", "--subresource", "status", "--type",
-                        "merge", "-p", '{"status":{"revocationBlocked":null}}'))
-    for spec in withdrawals:
-        check(change(spec) == 200, f"{spec} is rejected without an obstacle")
-    must(server.kubectl("delete", "aspenclient", "shop"))
-
-
 def protect_revocation_list(server):
-    """Precondition: the policy is installed."""
+    must(server.kubectl("apply", "-f", os.path.join(SOURCE, REVOCATION)))
     secrets = "/api/v1/namespaces/default/secrets"
     own = {"aspen.io/cluster": "c"}
 
@@ -223,13 +198,12 @@ def protect_revocation_list(server):
 def main():
     skip_without(api_server.missing())
     with api_server.ApiServer() as server:
-        must(server.kubectl("apply", "-f", CRD, "-f", BACKUPS_CRD, "-f", CLIENTS_CRD))
+        must(server.kubectl("apply", "-f", CRD, "-f", BACKUPS_CRD))
         must(server.kubectl("wait", "--for=condition=Established", "--timeout=60s", "crd", "--all"))
         protect(server)
         protect_hooks(server)
         protect_namespace(server)
         require_pod_permission(server)
-        protect_revocation(server)
         protect_revocation_list(server)
         protect_namespace_after_restart(server)
 

@@ -112,8 +112,7 @@ def remove_definitions():
     for plural in plurals:
         run(["kubectl", "get", "--raw", f"/apis/aspen.io/v1beta1/{plural}"], check=False)
     policies = [f"{what}-protection.aspen.io"
-                for what in ("deletion", "namespace", "namespace-label", "volume", "revocation",
-                             "revocation-list")]
+                for what in ("deletion", "namespace", "namespace-label", "volume", "revocation")]
     for kind, *names in (("crd", *(f"{plural}.aspen.io" for plural in plurals)),
                          ("validatingadmissionpolicybinding", *policies),
                          ("validatingadmissionpolicy", *policies)):

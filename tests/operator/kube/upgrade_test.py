@@ -40,6 +40,25 @@ def roll(cluster, writers, image):
     writers.mark(f"all members run {image} after {took:.1f} s")
 
 
+def delete_a_client(cluster):
+    """Its certificate works until the pods have restarted, and so long the client stays."""
+    def status():
+        return (cluster.get("aspenclients", "app") or {}).get("status", {})
+    before = uids(cluster)
+    kube.apply([kube.aspen_resource("AspenClient", NAMESPACE, "app",
+                                    {"cluster": cluster.name, "fullAccess": True})])
+    wait("the client is held", lambda: status().get("ready") and "finalizers" in cluster.get(
+        "aspenclients", "app")["metadata"], 60)
+    cluster.patch({"paused": True})
+    kube.kubectl("-n", NAMESPACE, "delete", "aspenclient", "app", "--wait=false")
+    wait("the deletion waits", lambda: "the deletion waits" in status().get("message", ""), 60)
+    check(uids(cluster) == before, "a paused cluster restarts nothing")
+    cluster.patch({"paused": False})
+    wait("the client is gone", lambda: not status(), 300)
+    check(not set(before.values()) & set(uids(cluster).values()), "a pod still admits the client")
+    cluster.wait_ready(3, 300)
+
+
 def live(cluster, folder):
     chart = load_released(folder)
     kube.install(NAMESPACE, "--set", f"image.tag={TAG}", chart=chart)
@@ -65,6 +84,7 @@ def live(cluster, folder):
     cluster.wait_ready(3, 300)
     check(uids(cluster) == before, "a newer operator restarts nothing")
     check(pinned.ready(1) and uids(pinned) == pinned_before, "nor with the same spec.version")
+    delete_a_client(cluster)
     roll(cluster, writers, new)
     roll(cluster, writers, released)
     roll(cluster, writers, new)
