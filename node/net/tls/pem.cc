@@ -16,6 +16,7 @@ namespace aspen::net::tls {
 namespace {
 
 constexpr std::string_view begin_mark = "-----BEGIN ";
+constexpr std::string_view end_mark = "-----END ";
 constexpr std::size_t label_bytes_max = 64;  // in a message
 
 // One object of a file. DER has no label.
@@ -26,9 +27,15 @@ struct Block {
   ~Block() { ::OPENSSL_cleanse(der.data(), der.size()); }
 };
 
+std::size_t occurrences(std::string_view text, std::string_view mark) {
+  std::size_t count = 0;
+  for (auto at = text.find(mark); at != text.npos; at = text.find(mark, at + 1)) ++count;
+  return count;
+}
+
 // Safety: OpenSSL skips whatever is no block, such as DER, UTF-16 or an indented BEGIN. So a PEM
-// file must be text, and each BEGIN must yield a block, or a CA or a revocation list would be
-// dropped.
+// file must be text, and each BEGIN and each END must belong to a block, or a CA or a revocation
+// list would be dropped.
 Result<std::vector<Block>> blocks_of(std::string_view content) {
   if (content.find(begin_mark) == std::string_view::npos)
     return std::vector{Block{"", false, std::string(content)}};
@@ -39,7 +46,8 @@ Result<std::vector<Block>> blocks_of(std::string_view content) {
   replace_all(text, "\xef\xbb\xbf", "");  // of concatenated files
   const BioPtr bio(::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
   std::vector<Block> blocks;
-  for (auto at = text.find(begin_mark); at != text.npos; at = text.find(begin_mark, at + 1)) {
+  const std::size_t marked = std::max(occurrences(text, begin_mark), occurrences(text, end_mark));
+  while (blocks.size() < marked) {
     char* label = nullptr;
     char* header = nullptr;
     unsigned char* der = nullptr;
@@ -142,12 +150,13 @@ std::vector<CrlPtr> parse_crls(std::string_view content) {
   std::vector<CrlPtr> lists;
   for (const Block& block : blocks_of(content).value_or(std::vector<Block>())) {
     if (!block.label.empty() && block.label != PEM_STRING_X509_CRL) continue;
-    // A DER file may hold several.
+    // A DER file may hold several. An editor may have added a line break.
     const auto* rest = reinterpret_cast<const unsigned char*>(block.der.data());
     const auto* const end = rest + block.der.size();
     do {
       lists.emplace_back(::d2i_X509_CRL(nullptr, &rest, end - rest));
-    } while (lists.back() != nullptr && rest < end && *rest == '\x30');
+    } while (lists.back() != nullptr &&
+             !std::all_of(rest, end, [](unsigned char c) { return c == '\r' || c == '\n'; }));
     ::ERR_clear_error();
   }
   if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; })) lists.clear();

@@ -109,7 +109,8 @@ TEST_F(Pem, ACertificateInDerIsTaken) {
 TEST_F(Pem, NoBlockIsSkippedSilently) {
   for (const std::string& content :
        {"  " + both, one.certificate + " " + two.certificate, replaced(both, "\n", " "),
-        replaced(both, "-----\n-----", "----------")}) {
+        replaced(both, "-----\n-----", "----------"), both.substr(1),
+        one.certificate + two.certificate.substr(40)}) {
     EXPECT_TRUE(parse_pem(content).no_certificates.starts_with("a PEM block")) << content;
   }
 }

@@ -70,6 +70,13 @@ TEST_F(TlsPolicyTest, ARevokedCertificateOrIssuerIsRefused) {
   }
 }
 
+TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
+  const std::string list = list_revoking(own.certificate, own.key);
+  EXPECT_EQ(parse_crls(list + list + "\r\n").size(), 2U);
+  for (const std::string& rest : {"\n" + list, " " + list, std::string("x"), list.substr(1)})
+    EXPECT_TRUE(parse_crls(list + rest).empty()) << rest.size();
+}
+
 TEST_F(TlsPolicyTest, OnlyTheNamesOfTheCertificateItselfCount) {
   EXPECT_EQ(verdict({.allowed_common_names = {"one", "other"}}), X509_V_OK);
   EXPECT_EQ(verdict({.allowed_common_names = {"below", "Other"}}), X509_V_ERR_CERT_REJECTED);
