@@ -1,6 +1,7 @@
 #include "operator/control/client_reconciler.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -33,6 +34,12 @@ bool is_usable_by(const Json* secret, const api::Client& client) {
   return secret != nullptr && (is_controlled_by(*secret, client.uid) || is_orphan(*secret));
 }
 
+std::optional<api::Cluster> decoded(const Object& resource) {
+  if (resource == nullptr) return std::nullopt;
+  auto cluster = api::decode_cluster(*resource);
+  return cluster ? std::optional(*std::move(cluster)) : std::nullopt;
+}
+
 }  // namespace
 
 class ClientReconciler::ClientPass {
@@ -44,10 +51,8 @@ class ClientReconciler::ClientPass {
         record_(record),
         stop_(stop),
         api_({ports.api, ports.caches, ports.clock}, key, record.own_writes, stop),
-        resource_(ports.caches.store(resources::aspen_clusters).find(key)) {
-    if (resource_ == nullptr) return;
-    if (auto decoded = api::decode_cluster(*resource_)) cluster_ = *std::move(decoded);
-  }
+        resource_(ports.caches.store(resources::aspen_clusters).find(key)),
+        cluster_(decoded(resource_)) {}
 
   ReconcileResult run() {
     // Before the wait: a cache that lags must not delay a revocation.
@@ -57,7 +62,7 @@ class ClientReconciler::ClientPass {
     const KnownClients clients = read_clients();
     write_access(clients);
     if (!current) return ReconcileResult::suspend(caches_follow);
-    read_ca();
+    read_secrets();
     if (ca_) record_certificates(clients);
     for (const api::Client& client : clients.all) {
       if (stop_.stop_requested() || !ports_.leads()) return {true, client_retry};
@@ -106,13 +111,15 @@ class ClientReconciler::ClientPass {
   }
 
   // Also of a cluster that is absent.
-  void read_ca() {
+  void read_secrets() {
     if (cluster_ && cluster_->spec.tls == api::TlsMode::disabled) return;
     api::Cluster named;
     named.name = key_.name;
     secrets_ = {api_.seen(resources::secrets, secret_name(named, SecretKind::authority)),
                 api_.seen(resources::secrets, plan::crl_secret_name(key_.name))};
     if (secrets_.ca != nullptr) ca_ = read_secret(*secrets_.ca);
+    record_.certificates.index.merge(
+        read_index(ca_.value_or(SecretContent()), secrets_.crl.get()).to_text());
   }
 
   // Nothing unless the Secret is the client's, and has a certificate that the CA issued for it.
@@ -132,7 +139,6 @@ class ClientReconciler::ClientPass {
   // The Secrets also show certificates of release 0.5.0, and those of a pass that was cut short.
   void record_certificates(const KnownClients& clients) {
     plan::CertificateIndex& index = record_.certificates.index;
-    index.merge(read_index(*ca_, secrets_.crl.get()).to_text());
     const Store& secrets = ports_.caches.store(resources::client_secrets);
     for (const api::Client& client : clients.all) {
       const Object secret = secrets.find({client.space, client.secret});
@@ -156,28 +162,41 @@ class ClientReconciler::ClientPass {
     failed_ = failed_ || !record_.certificates.saved();
   }
 
+  // Of any cluster. Nothing while a cache that it depends on is not filled.
+  [[nodiscard]] std::optional<bool> is_exposed(const NamespacedName& key) {
+    if (const auto known = exposed_.find(key); known != exposed_.end()) return known->second;
+    for (const ApiResource* resource :
+         {&resources::aspen_clusters, &resources::stateful_sets, &resources::pods}) {
+      if (!ports_.caches.store(*resource).synced(key.space)) return std::nullopt;
+    }
+    const std::optional<api::Cluster> cluster =
+        decoded(ports_.caches.store(resources::aspen_clusters).find(key));
+    return exposed_[key] = accepts_revoked(api_of(key), cluster ? &*cluster : nullptr);
+  }
+
   // See revocation.h. True if a deletion waits.
   [[nodiscard]] bool hold_deletions() {
-    const bool pods_known = ports_.caches.store(resources::pods).synced(key_.space);
-    const bool exposed = ca_ && accepts_revoked(api_, cluster_ ? &*cluster_ : nullptr);
+    const bool exposed = is_exposed(key_).value_or(false);
     bool holds = false;
     for (const Object& object : ports_.caches.store(resources::aspen_clients).of_cluster(key_)) {
-      if (!exposed && field(*object, {"metadata", "finalizers"}) == nullptr) continue;
+      std::set<NamespacedName> clusters = revocation_finalizers(*object);
+      if (!exposed && clusters.empty()) continue;
       const auto client = api::decode_client(*object);
       if (!client) continue;
       const bool deleting = field(*object, {"metadata", "deletionTimestamp"}) != nullptr;
-      const bool wanted = exposed && record_.certificates.index.has_certificate(*client);
-      holds = holds || (deleting && (wanted || !pods_known));
-      if (!pods_known) continue;
-      ClusterApi api = api_in(client->space);
-      if (const ApiResult<void> set = set_revocation_finalizer(api, *object, wanted); !set)
+      if (exposed && !deleting && record_.certificates.index.has_certificate(*client))
+        clusters.insert(key_);
+      std::erase_if(clusters, [this](const auto& key) { return !is_exposed(key).value_or(true); });
+      ClusterApi api = api_of({client->space, key_.name});
+      if (const ApiResult<void> set = set_revocation_finalizers(api, *object, clusters); !set)
         note_failure(*client, set.error());
-      if (!deleting || !wanted) continue;
+      if (!deleting || clusters.empty()) continue;
+      holds = true;
       api::Client::Status status = client->status;
       status.ready = false;
-      status.message =
-          "the deletion waits until the members have restarted with the revocation list: the "
-          "cluster must exist, be healthy and not be paused";
+      status.message = "the deletion waits until the members of " + to_string(*clusters.begin()) +
+                       " have restarted with the revocation list: that AspenCluster must exist, "
+                       "be healthy and not be paused";
       write_status(api, *client, status);
     }
     return holds;
@@ -298,13 +317,12 @@ class ClientReconciler::ClientPass {
       failed_ = true;
       return;
     }
-    ClusterApi api = api_in(client.space);
+    ClusterApi api = api_of({client.space, key_.name});
     write_status(api, client, status_of(api, client));
   }
 
-  [[nodiscard]] ClusterApi api_in(const std::string& space) const {
-    return {
-        {ports_.api, ports_.caches, ports_.clock}, {space, key_.name}, record_.own_writes, stop_};
+  [[nodiscard]] ClusterApi api_of(const NamespacedName& key) const {
+    return {{ports_.api, ports_.caches, ports_.clock}, key, record_.own_writes, stop_};
   }
 
   void write_status(ClusterApi& api, const api::Client& client, api::Client::Status status) {
@@ -334,6 +352,7 @@ class ClientReconciler::ClientPass {
   IndexWriter::Secrets secrets_;
   std::optional<SecretContent> ca_;  // the content of the CA's Secret
   std::set<std::string> withdrawn_;  // uids of clients that are not entitled to their certificate
+  std::map<NamespacedName, bool> exposed_;
   AccessWriter::RoleErrors access_errors_;
   bool failed_ = false;  // something must be tried again that no event will announce
 };

@@ -1,19 +1,30 @@
 #include "operator/control/revocation.h"
 
 #include <algorithm>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "operator/plan/enforcement.h"
+#include "operator/plan/pod_design.h"
 #include "operator/plan/pods.h"
 
 namespace aspen::control {
 namespace {
 
-bool lacks_crl_volume(const Object& pod) {
-  const Json* const volumes = field(*pod, {"spec", "volumes"});
-  return volumes != nullptr && std::ranges::none_of(*volumes, [](const Json& volume) {
-           return text_field(volume, {"name"}) == plan::crl_volume;
-         });
+constexpr std::string_view finalizer_domain = ".revocation.aspen.io/";
+
+// Of a pod or a StatefulSet. A pod without volumes is no member.
+bool lacks_crl_volume(const Object& object) {
+  const Json* const in_template = field(*object, {"spec", "template", "spec"});
+  const Json* const pod = in_template != nullptr ? in_template : field(*object, {"spec"});
+  return pod != nullptr && pod->contains("volumes") && !plan::has_volume(*pod, plan::crl_volume);
+}
+
+std::vector<std::string> finalizers_of(const Json& object) {
+  const Json* const names = field(object, {"metadata", "finalizers"});
+  return names == nullptr ? std::vector<std::string>() : names->get<std::vector<std::string>>();
 }
 
 }  // namespace
@@ -23,18 +34,31 @@ bool accepts_revoked(const ClusterApi& api, const api::Cluster* cluster) {
   const bool needs_no_list =
       cluster != nullptr && (cluster->spec.tls == api::TlsMode::disabled ||
                              plan::last_enforced(cluster->status).value_or(false));
-  return !needs_no_list && std::ranges::any_of(api.all_seen(resources::pods), lacks_crl_volume);
+  if (needs_no_list) return false;
+  return std::ranges::any_of(api.all_seen(resources::stateful_sets), lacks_crl_volume) ||
+         std::ranges::any_of(api.all_seen(resources::pods), lacks_crl_volume);
 }
 
-ApiResult<void> set_revocation_finalizer(ClusterApi& api, const Json& client, bool wanted) {
-  const Json* const present = field(client, {"metadata", "finalizers"});
-  Json::array_t finalizers = present == nullptr ? Json::array_t() : present->get<Json::array_t>();
-  const bool had = std::erase(finalizers, Json(revocation_finalizer)) > 0;
-  const bool deleting = field(client, {"metadata", "deletionTimestamp"}) != nullptr;
-  if (had == wanted || (wanted && deleting)) return {};
-  if (wanted) finalizers.emplace_back(revocation_finalizer);
+std::set<NamespacedName> revocation_finalizers(const Json& client) {
+  std::set<NamespacedName> clusters;
+  for (const std::string& name : finalizers_of(client)) {
+    if (const auto at = name.find(finalizer_domain); at != std::string::npos)
+      clusters.insert({name.substr(0, at), name.substr(at + finalizer_domain.size())});
+  }
+  return clusters;
+}
+
+ApiResult<void> set_revocation_finalizers(ClusterApi& api, const Json& client,
+                                          const std::set<NamespacedName>& clusters) {
+  if (clusters == revocation_finalizers(client)) return {};
+  std::vector<std::string> names = finalizers_of(client);
+  std::erase_if(names, [](const std::string& name) {
+    return name.find(finalizer_domain) != std::string::npos;
+  });
+  for (const auto& [space, name] : clusters)
+    names.emplace_back(space).append(finalizer_domain).append(name);
   Patch patch;
-  patch.body["metadata"]["finalizers"] = std::move(finalizers);
+  patch.body["metadata"]["finalizers"] = std::move(names);
   only_as_seen(patch.body, text_field(client, {"metadata", "uid"}), version_of(client));
   const ApiResult<Json> patched =
       api.patch(resources::aspen_clients, text_field(client, {"metadata", "name"}), patch);

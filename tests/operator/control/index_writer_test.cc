@@ -38,6 +38,21 @@ class RevocationTest : public ClientReconcilerTest {
     pod["spec"]["volumes"] = Json::array({{{"name", volume}}});
     world_.kube.put(resources::pods, pod);
   }
+  void mount_in_template(const char* volume) {
+    Json set = world_.kube.get(resources::stateful_sets, world_.key);
+    set["spec"]["template"]["spec"]["volumes"] = Json::array({{{"name", volume}}});
+    world_.kube.put(resources::stateful_sets, set);
+  }
+  // By blue/c, after a reconcile of the cluster that the client names.
+  [[nodiscard]] bool is_held(const char* name, const char* cluster = "c") {
+    for (int i = 0; i < 2; ++i) {
+      world_.look();
+      result_ =
+          ClientReconciler(world_.ports()).reconcile({"blue", cluster}, world_.source.get_token());
+    }
+    const Json client = world_.kube.get(resources::aspen_clients, {"green", name});
+    return revocation_finalizers(client).contains(world_.key);
+  }
   // As the garbage collector does it.
   void delete_client(const std::string& space, const std::string& name) {
     world_.kube.erase(resources::aspen_clients, {space, name});
@@ -222,11 +237,6 @@ TEST_F(RevocationTest, AListThatCannotReachTheMembersDegradesTheCluster) {
 }
 
 TEST_F(RevocationTest, AClientOutlastsEveryPodThatAcceptsItsCertificate) {
-  const auto is_held = [this](const char* name) {
-    for (int i = 0; i < 2; ++i) reconcile();
-    const Json client = world_.kube.get(resources::aspen_clients, {"green", name});
-    return has(to_text(client), revocation_finalizer);
-  };
   world_.ask_for(1, {{"clientNamespaces", {"green"}}});
   ask_full("green", "shop");
   ask("green", "idle", {{"clusterNamespace", "blue"}});
@@ -242,6 +252,37 @@ TEST_F(RevocationTest, AClientOutlastsEveryPodThatAcceptsItsCertificate) {
   world_.kube.erase(resources::aspen_clusters, world_.key);
   EXPECT_TRUE(is_held("shop")) << "its pods were orphaned";
   mount("crl");
+  EXPECT_FALSE(is_held("shop"));
+}
+
+TEST_F(RevocationTest, AClientIsHeldByTheClusterThatIssuedItsCertificate) {
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  ask_full("green", "shop");
+  edit_client("green", "shop", R"({"metadata": {"finalizers": ["example.org/other"]}})");
+  mount("config");
+  ASSERT_TRUE(is_held("shop"));
+  edit_client("green", "shop", R"({"spec": {"cluster": "d"}})");
+  EXPECT_TRUE(is_held("shop", "d"));
+  edit_client("green", "shop", R"({"metadata": {"deletionTimestamp": "2031-04-01T12:30:00Z"}})");
+  EXPECT_TRUE(is_held("shop", "d"));
+  mount("crl");
+  EXPECT_FALSE(is_held("shop", "d"));
+  EXPECT_EQ(world_.kube.get(resources::aspen_clients, {"green", "shop"})["metadata"]["finalizers"],
+            Json::array({"example.org/other"}));
+}
+
+TEST_F(RevocationTest, AClientIsHeldWithoutPodsAndWithoutTheCa) {
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  ask_full("green", "shop");
+  ASSERT_FALSE(is_held("shop"));
+  world_.kube.erase(resources::secrets, {"blue", "c-ca"});
+  world_.kube.erase(resources::pods, {"blue", "c-0"});
+  mount_in_template("config");
+  EXPECT_TRUE(is_held("shop"));
+  edit_client("green", "shop", R"({"metadata": {"deletionTimestamp": "2031-04-01T12:30:00Z"}})");
+  world_.kube.erase(resources::secrets, {"blue", "c-crl"});
+  EXPECT_TRUE(is_held("shop"));
+  mount_in_template("crl");
   EXPECT_FALSE(is_held("shop"));
 }
 
