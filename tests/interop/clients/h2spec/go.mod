@@ -1,6 +1,6 @@
 module aspen.example/h2spec
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/fatih/color v1.19.0 // indirect
