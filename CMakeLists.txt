@@ -1,5 +1,13 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(aspen VERSION 0.6.0 LANGUAGES C CXX)
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16
+   OR CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22)
+  message(FATAL_ERROR "Aspen needs GCC 16 or Clang 22, or newer. ${CMAKE_CXX_COMPILER} is version "
+                      "${CMAKE_CXX_COMPILER_VERSION}.")
+endif()
+# No source uses modules, and scanning for them preprocesses every file a second time.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
 # For other projects that take this one in, and machines without the other libraries.
 if(PROJECT_IS_TOP_LEVEL)
@@ -23,7 +31,7 @@ if(ASPEN_ACTORS_ONLY)
   return()
 endif()
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

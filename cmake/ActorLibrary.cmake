@@ -32,7 +32,7 @@ add_library(aspen_actor_library STATIC ${sources} ${base})
 add_library(aspen::actor ALIAS aspen_actor_library)
 set_target_properties(aspen_actor_library PROPERTIES OUTPUT_NAME aspen-actor EXPORT_NAME actor
                       UNITY_BUILD ON)
-target_compile_features(aspen_actor_library PUBLIC cxx_std_20)
+target_compile_features(aspen_actor_library PUBLIC cxx_std_23)
 target_link_libraries(aspen_actor_library PUBLIC Threads::Threads)
 target_include_directories(aspen_actor_library PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>

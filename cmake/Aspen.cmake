@@ -50,6 +50,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # It collects its garbage at twice as many KiB, which few files reach.
   add_compile_options(--param=ggc-min-heapsize=786432)
 endif()
+# Abseil includes <ciso646>, whose #warning is reported even from a system header.
+add_compile_options(-Wno-cpp)
 # Some libraries ask for -pthread; all have it, so that the same precompiled headers fit all.
 add_compile_options(-fno-omit-frame-pointer -pthread)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
@@ -67,12 +69,13 @@ if(ASPEN_SANITIZE)
   if(NOT ASPEN_FUZZ)
     add_compile_options(-fno-sanitize=null,alignment,vptr)
   endif()
-  # gcc 12 sees uninitialised values in tl::expected where the sanitizers change the flow.
+  # gcc sees uninitialised values in tl::expected where the sanitizers change the flow.
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-Wno-error=maybe-uninitialized)
   endif()
 endif()
 include(Hardening)
+include(Runtime)
 
 if(ASPEN_FUZZ)
   add_compile_options(-ffunction-sections -fdata-sections

@@ -8,10 +8,6 @@
 option(ASPEN_QUIC "build the QUIC peer transport (needs ngtcp2 and GnuTLS)" ON)
 option(ASPEN_OPERATOR "build aspen-operator (needs cpprestsdk and Abseil)" ON)
 
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 NEW)  # cpprestsdk finds Boost by its own configuration file
-endif()
-
 set(aspen_missing "")
 macro(aspen_need kind name version debian)
   if("${kind}" STREQUAL "PKG")
@@ -34,10 +30,6 @@ macro(aspen_need kind name version debian)
   endif()
 endmacro()
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12
-   OR CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 14)
-  string(APPEND aspen_missing "  gcc 12 or clang 14 or newer, not ${CMAKE_CXX_COMPILER_VERSION}\n")
-endif()
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 

@@ -1,5 +1,5 @@
 # Debian packages, by cpack in the build folder: aspen-node with its service, aspen-etcd, aspenctl,
-# aspen-operator, and libaspen-actor-dev. Of what is not built there is no package.
+# aspen-operator, aspen-runtime and libaspen-actor-dev. Of what is not built there is no package.
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_VERBATIM_VARIABLES ON)
@@ -21,7 +21,7 @@ set(CPACK_DEBIAN_ACTOR-DEV_PACKAGE_DEPENDS libexpected-dev)
 set(CPACK_DEBIAN_ACTOR-DEV_PACKAGE_RECOMMENDS
     "libssl-dev, pkgconf, libgnutls28-dev, libngtcp2-dev, libngtcp2-crypto-gnutls-dev, \
 libnghttp2-dev")
-set(CPACK_COMPONENT_ACTOR-DEV_DESCRIPTION "actors for C++20 programs
+set(CPACK_COMPONENT_ACTOR-DEV_DESCRIPTION "actors for C++23 programs
 Isolated actors with typed messages, supervision with restarts, timers, pools of
 workers and process groups, on threads or in a simulator that replays from a seed.
 Actors on different nodes communicate over TCP, mutual TLS, QUIC or a custom
@@ -46,16 +46,27 @@ foreach(program ${ASPEN_INSTALLED})
     set(CPACK_DEBIAN_${component}_PACKAGE_NAME ${program})
     set(CPACK_DEBIAN_${component}_PACKAGE_SECTION database)
     set(CPACK_DEBIAN_${component}_PACKAGE_SHLIBDEPS ON)
+    set(CPACK_DEBIAN_${component}_PACKAGE_DEPENDS "aspen-runtime (>= ${PROJECT_VERSION})")
     set(CPACK_COMPONENT_${component}_DESCRIPTION "${about_${program}}")
   endif()
 endforeach()
+
+if(ASPEN_RUNTIME)
+  list(APPEND CPACK_COMPONENTS_ALL aspen-runtime)
+  set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${ASPEN_RUNTIME})
+  set(CPACK_DEBIAN_ASPEN-RUNTIME_PACKAGE_NAME aspen-runtime)
+  set(CPACK_DEBIAN_ASPEN-RUNTIME_PACKAGE_SECTION libs)
+  set(CPACK_DEBIAN_ASPEN-RUNTIME_PACKAGE_DEPENDS libc6)
+  set(CPACK_COMPONENT_ASPEN-RUNTIME_DESCRIPTION "C++ runtime libraries for Aspen's programs
+GCC's libstdc++ and libgcc_s, in a directory that no other program searches.")
+endif()
 
 if(TARGET aspen-node)
   set(folder ${CMAKE_CURRENT_LIST_DIR}/package)
   install(FILES ${folder}/aspen-node.service DESTINATION lib/systemd/system COMPONENT aspen-node)
   install(FILES ${folder}/node.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/aspen
           COMPONENT aspen-node)
-  set(CPACK_DEBIAN_ASPEN-NODE_PACKAGE_DEPENDS "adduser, init-system-helpers")
+  string(APPEND CPACK_DEBIAN_ASPEN-NODE_PACKAGE_DEPENDS ", adduser, init-system-helpers")
   set(CPACK_DEBIAN_ASPEN-NODE_PACKAGE_RECOMMENDS aspenctl)
   set(CPACK_DEBIAN_ASPEN-NODE_PACKAGE_CONTROL_EXTRA
       "${folder}/postinst;${folder}/prerm;${folder}/postrm")

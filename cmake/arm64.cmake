@@ -3,11 +3,14 @@
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_TRY_COMPILE_PLATFORM_VARIABLES ASPEN_SYSROOT)
-set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
+set(CMAKE_C_COMPILER clang-22)
+set(CMAKE_CXX_COMPILER clang++-22)
+set(CMAKE_STRIP aarch64-linux-gnu-strip CACHE FILEPATH "")
 set(CMAKE_SYSROOT ${ASPEN_SYSROOT})
-# The compiler for arm64 finds mold, which links for both, only in its folder; without it, GNU ld.
-set(CMAKE_EXE_LINKER_FLAGS_INIT -B/usr/libexec/mold)
+file(GLOB gcc_folder ${ASPEN_SYSROOT}/opt/gcc/lib/gcc/*/*)
+set(CMAKE_C_FLAGS_INIT "--target=aarch64-linux-gnu --gcc-install-dir=${gcc_folder}")
+set(CMAKE_CXX_FLAGS_INIT ${CMAKE_C_FLAGS_INIT})
+set(CMAKE_EXE_LINKER_FLAGS_INIT -fuse-ld=mold)
 
 # Programs that the build runs are this machine's; all else is found in the sysroot alone.
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)

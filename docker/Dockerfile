@@ -5,8 +5,9 @@ ARG BASE=debian:bookworm-slim
 # Leaves the programs and the package list of each image in /out. docker/build --binaries provides
 # the same files itself and keeps only the image's stage, which ends at the next empty line.
 FROM ${BASE} AS build
-COPY docker/install-packages docker/packages-build.txt /aspen-build/
-RUN /aspen-build/install-packages build
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY docker/install-packages docker/install-toolchain docker/packages-build.txt /aspen-build/
+RUN /aspen-build/install-packages build && /aspen-build/install-toolchain
 COPY CMakeLists.txt CMakePresets.json LICENSE NOTICE /src/
 COPY cmake /src/cmake
 COPY proto /src/proto
@@ -31,6 +32,7 @@ COPY docker/prepare-root docker/install-packages /aspen-build/
 COPY --from=build /out/packages-node.txt /aspen-build/
 RUN ASPEN_IMAGE_ROOT=1 /aspen-build/prepare-root node && rm -rf /aspen-build
 COPY LICENSE NOTICE /usr/share/doc/aspen/
+COPY --from=build /build/lib/aspen /usr/local/lib/aspen
 COPY --from=build /out/aspen-node /out/aspenctl /usr/local/bin/
 LABEL org.opencontainers.image.title="Aspen node"
 USER 65532:65532
@@ -48,6 +50,7 @@ RUN /aspen-build/install-etcdutl / && \
     ASPEN_IMAGE_ROOT=1 /aspen-build/prepare-root etcd && rm -rf /aspen-build && \
     ln -s aspen-etcd /usr/local/bin/etcd && ln -s /usr/bin/etcdctl /usr/local/bin/etcdctl
 COPY LICENSE NOTICE /usr/share/doc/aspen/
+COPY --from=build /build/lib/aspen /usr/local/lib/aspen
 COPY --from=build /out/aspen-etcd /out/aspenctl /usr/local/bin/
 LABEL org.opencontainers.image.title="Aspen etcd"
 USER 0:0
@@ -60,6 +63,7 @@ COPY docker/prepare-root docker/install-packages /aspen-build/
 COPY --from=build /out/packages-operator.txt /aspen-build/
 RUN ASPEN_IMAGE_ROOT=1 /aspen-build/prepare-root operator && rm -rf /aspen-build
 COPY LICENSE NOTICE /usr/share/doc/aspen/
+COPY --from=build /build/lib/aspen /usr/local/lib/aspen
 COPY --from=build /out/aspen-operator /usr/local/bin/
 LABEL org.opencontainers.image.title="Aspen operator"
 USER 65532:65532

@@ -1,7 +1,7 @@
 # Example programs for Aspen's actor library, set up as a standalone project:
 #   cmake -S examples -B build && cmake --build build                    with libaspen-actor-dev
 #   cmake -S examples -B build -DASPEN_GIT=URL && cmake --build build    from Aspen's repository
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(aspen_examples LANGUAGES CXX)
 
 if(ASPEN_GIT)

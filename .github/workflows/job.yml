@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init  # tests create namespaces and mount small disks
     env:
       XDG_CACHE_HOME: /cache
@@ -30,8 +30,10 @@ jobs:
       - name: Prepare the container
         run: |
           git config --global --add safe.directory "$PWD"
-          sysctl -w vm.mmap_rnd_bits=28  # the most that clang 14's sanitizers support
-          docker/install-packages kube
+          docker/install-packages build kube
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none}
+      - run: docker/install-toolchain
       - name: Install etcd and Helm
         shell: bash
         working-directory: /usr/local/bin
@@ -46,7 +48,10 @@ jobs:
           done
       - name: Install the clients' runtimes
         if: inputs.job == 'clients'
-        run: apt-get update && apt-get install -y default-jdk-headless maven npm python3-pip
+        run: |
+          micromamba create -qy -p /opt/clients -c conda-forge openjdk=25 maven nodejs=26
+          ln -s /opt/clients/bin/{java,javac,mvn,node,npm} /usr/local/bin/
+        shell: bash
       - uses: sigstore/cosign-installer@v3
         if: inputs.job == 'images'
       - name: Build release 0.5.0

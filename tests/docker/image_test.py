@@ -49,7 +49,7 @@ def unpack(archive, root):
         config = json.load(tar.extractfile(manifest["Config"]))
         for layer in manifest["Layers"]:
             with tarfile.open(fileobj=tar.extractfile(layer)) as files:
-                files.extractall(root, numeric_owner=True)
+                files.extractall(root, numeric_owner=True, filter="fully_trusted")
     for hidden in list(root.rglob(".wh.*")):
         victim = hidden.with_name(hidden.name[4:])
         hidden.unlink()

@@ -10,7 +10,7 @@ import unittest
 SOURCE = pathlib.Path(os.environ.get("ASPEN_SOURCE", pathlib.Path(__file__).parents[2]))
 HIDDEN = ["-DCMAKE_DISABLE_FIND_PACKAGE_cpprestsdk=ON"]
 
-WARNING_PROJECT = """cmake_minimum_required(VERSION 3.25)
+WARNING_PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(warns C)
 add_compile_options(-Wall $<$<BOOL:${ASPEN_WERROR}>:-Werror>)
 add_executable(aspen-node main.c)

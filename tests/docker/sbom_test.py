@@ -12,8 +12,9 @@ import unittest
 
 DOCKER = pathlib.Path(__file__).resolve().parents[2] / "docker"
 PROJECT = {
-    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
-project(aspen VERSION 1.2.0 LANGUAGES C)
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 4.4)
+project(aspen VERSION 1.2.0 LANGUAGES C CXX)
+include(${ASPEN_SOURCE}/cmake/Runtime.cmake)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY bin)
 find_library(ZLIB libz.a REQUIRED)
 add_library(aspen-actor STATIC actor.c)
@@ -83,7 +84,8 @@ class Sbom(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         cls.addClassCleanup(folder.cleanup)
         cls.build = fill(pathlib.Path(folder.name), PROJECT) / "build"
-        run("cmake", "-G", "Ninja", "-S", folder.name, "-B", cls.build)
+        run("cmake", "-G", "Ninja", "-S", folder.name, "-B", cls.build,
+            f"-DASPEN_SOURCE={DOCKER.parent}")
         run("ninja", "-C", cls.build)
         cls.node = (cls.build / "bin/aspen-node").read_bytes()
 
@@ -141,6 +143,12 @@ class Sbom(unittest.TestCase):
         self.assertEqual(purl(contents["libx++1"]), "pkg:deb/debian/libx%2B%2B1@1:2.0-1%2Bb1"
                          "?arch=arm64&distro=debian-12&upstream=x%401:2.0-1")
         self.assertEqual(contents["libx++1"]["sourceInfo"], "built package from: x 1:2.0-1")
+
+    def test_the_runtime_libraries_are_traced_to_gcc(self):
+        library = (self.build / "lib/aspen/libstdc++.so.6").read_bytes()
+        sbom = sbom_of(self.image({"usr/local/lib/aspen/libstdc++.so.6": library}), self.build)
+        self.assertEqual(purl(related(sbom, "aspen/x", "CONTAINS")["libstdc++.so.6"]),
+                         f"pkg:generic/gcc@{run('c++', '-dumpversion').strip()}")
 
     def test_a_bundled_go_program_has_its_own_debian_release_and_libraries(self):
         program = pathlib.Path("/usr/bin/etcdctl").read_bytes()

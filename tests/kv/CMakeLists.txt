@@ -10,8 +10,3 @@ aspen_test(kv_model_test LABEL unit SOURCES audit_test.cc model_test.cc model.cc
 # It replaces operator new.
 aspen_test(kv_memory_test ALONE LABEL unit SOURCES memory_test.cc
            DEPS aspen_kv aspen_state_contract)
-# gcc 12 takes the unused members of a moved variant for uninitialised reads.
-target_compile_options(state_tests
-                       PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-target_compile_options(kv_memory_test
-                       PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)

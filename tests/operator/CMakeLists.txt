@@ -1,7 +1,5 @@
 set(ASPEN_LAYER operator)
 aspen_test(operator_test COMPUTES LABEL unit DEPS aspen_operator_options)
-# gcc 12 takes the making of a std::stop_source for an uninitialised read.
-target_compile_options(operator_tests PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 aspen_python_test(operator_program_test LABEL interop NEEDS aspen-operator SCRIPT program_test.py)
 foreach(folder
     control kube_client adapter/kube adapter/x509 adapter/nodes adapter/zoneinfo api plan crd kube

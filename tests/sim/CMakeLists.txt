@@ -3,9 +3,7 @@ function(aspen_sim_library name)
   add_library(${name} STATIC ${ARG_SOURCES})
   target_include_directories(${name} PUBLIC ${CMAKE_SOURCE_DIR})
   target_link_libraries(${name} PUBLIC ${ARG_DEPS})
-  # gcc 12 takes the unused members of a moved variant for uninitialised reads.
-  target_compile_options(${name} PRIVATE ${ASPEN_WARNINGS}
-                                         $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+  target_compile_options(${name} PRIVATE ${ASPEN_WARNINGS})
 endfunction()
 
 aspen_sim_library(aspen_wgl SOURCES wgl.cc DEPS aspen_base)

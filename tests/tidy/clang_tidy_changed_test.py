@@ -115,7 +115,7 @@ class Changed(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not shutil.which("clang-tidy"):
-        print("skipped: clang-tidy is missing (package clang-tidy)")
+    if not shutil.which("clang-tidy-22"):
+        print("skipped: clang-tidy is missing (package clang-tidy-22)")
         sys.exit(77)
     unittest.main()

@@ -56,7 +56,7 @@ Result<void> send_letter(const Address& to, std::uint16_t index, Priority priori
   if (admission == Admission::closed) return fail(Code::not_found, "no such actor");
   if (admission == Admission::full) {
     endpoint.count_refused();
-    static constexpr Error full{Code::overloaded, "the actor's mailbox is full"};
+    static constexpr auto full = Error{Code::overloaded, "the actor's mailbox is full"};
     return tl::unexpected<Error>(full);
   }
   Letter& letter = make_letter(Travelling<Message>::type, make());

@@ -42,8 +42,8 @@ struct Gathering {
 
   Gathering(std::size_t targets, std::size_t least, Until when, F&& function)
       : wanted(least), open(targets), until(when), then(std::move(function)) {
-    static constexpr Error unheard{Code::cancelled,
-                                   "reply not awaited: the outcome was already decided"};
+    static constexpr auto unheard =
+        Error{Code::cancelled, "reply not awaited: the outcome was already decided"};
     found.answers.assign(targets, Result<T>(tl::unexpected<Error>(unheard)));
   }
 

@@ -36,7 +36,7 @@ auto host(aspen::remote::Node& node) { return node.host<Plan>("plans"); }
 
 def compiled(program):
     return subprocess.run(
-        ["c++", "-std=c++20", "-fsyntax-only", "-I", os.environ["ASPEN_SOURCE"], "-xc++", "-"],
+        ["c++", "-std=c++23", "-fsyntax-only", "-I", os.environ["ASPEN_SOURCE"], "-xc++", "-"],
         input=program, text=True, capture_output=True, env=dict(os.environ, LC_ALL="C"))
 
 

@@ -36,9 +36,7 @@ BANNED_HEADERS = {
     "latch": "mutex", "barrier": "mutex", "stop_token": "thread", "ctime": "time",
 }
 EVERYWHERE = [
-    ("coroutine", r"\bco_(?:await|return|yield)\b", "gcc 12 miscompiles coroutines"),
-    ("source_location", r"\bstd::source_location\b", "clang 14 cannot parse it"),
-    ("views", r"\bstd::(?:ranges::)?views\b", "clang 14 cannot parse it"),
+    ("coroutine", r"\bco_(?:await|return|yield)\b", "use actors and callbacks"),
     ("throw", r"\bthrow\b", "errors are values"),
 ]
 # Where libraries and their ownership are met, these have their place.
@@ -83,6 +81,6 @@ def check(file):
     for line, include in file.includes:
         header = include[1:-1]
         if header == "coroutine":
-            yield line, "banned-coroutine", "<coroutine>: gcc 12 miscompiles coroutines"
+            yield line, "banned-coroutine", "<coroutine>: use actors and callbacks"
         elif include[0] == "<" and deterministic and header in BANNED_HEADERS:
             yield line, f"banned-{BANNED_HEADERS[header]}", f"<{header}>: {AMBIENT}"

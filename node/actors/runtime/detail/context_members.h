@@ -89,14 +89,14 @@ Result<void> Context<A>::watch(const Ref<P>& other, M message) const {
 template <class A>
 template <class P>
 Result<void> Context<A>::link(const Ref<P>& other) const {
-  constexpr Error why{Code::unavailable, "a linked actor has terminated"};
+  constexpr auto why = Error{Code::unavailable, "a linked actor has terminated"};
   if (RemoteTarget* const remote = other.remote_actor()) {
-    return await_remote(
-        *remote, &RemoteTarget::await_end, Duration::max(),
-        [why](A&, Result<void>&& ended, Context<A>& own) noexcept {
-          constexpr Error lost{Code::unavailable, "the node of a linked actor is unreachable"};
-          own.fail(ended ? why : lost);
-        });
+    return await_remote(*remote, &RemoteTarget::await_end, Duration::max(),
+                        [why](A&, Result<void>&& ended, Context<A>& own) noexcept {
+                          constexpr auto lost =
+                              Error{Code::unavailable, "the node of a linked actor is unreachable"};
+                          own.fail(ended ? why : lost);
+                        });
   }
   Letter& letter = make_letter(Control<control::Fail>::type, control::Fail{why});
   letter.generation = cell_.address().generation;
