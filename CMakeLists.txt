@@ -8,6 +8,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_L
 endif()
 # No source uses modules, and scanning for them preprocesses every file a second time.
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
+# A libstdc++ that was configured for glibc before 2.30, as conda-forge's is, otherwise times the
+# waits of condition variables by the wall clock: setting that back would stall them.
+set(ASPEN_MONOTONIC_WAITS _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
+add_compile_definitions(${ASPEN_MONOTONIC_WAITS})
 
 # For other projects that take this one in, and machines without the other libraries.
 if(PROJECT_IS_TOP_LEVEL)

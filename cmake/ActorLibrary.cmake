@@ -33,6 +33,8 @@ add_library(aspen::actor ALIAS aspen_actor_library)
 set_target_properties(aspen_actor_library PROPERTIES OUTPUT_NAME aspen-actor EXPORT_NAME actor
                       UNITY_BUILD ON)
 target_compile_features(aspen_actor_library PUBLIC cxx_std_23)
+# The linker may keep a program's instance of a wait in place of the library's.
+target_compile_definitions(aspen_actor_library PUBLIC ${ASPEN_MONOTONIC_WAITS})
 target_link_libraries(aspen_actor_library PUBLIC Threads::Threads)
 target_include_directories(aspen_actor_library PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>

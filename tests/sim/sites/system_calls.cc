@@ -12,6 +12,10 @@
 
 #include "tests/sim/sites/world.h"
 
+#ifndef _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT
+#error "timed waits must use the monotonic clock"
+#endif
+
 // Aligned, because a pointer to a member function at an odd address denotes a virtual function.
 #define WRAP(symbol, ...)                                \
   [[gnu::aligned(2)]] __VA_ARGS__ asm("__wrap_" symbol); \
