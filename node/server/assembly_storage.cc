@@ -184,7 +184,7 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
                                                 log);
   });
   if (!fits) return tl::unexpected(fits.error());
-  const std::shared_ptr<LogStore> store(std::move(*opened));
+  std::shared_ptr<LogStore> store(std::move(*opened));
   fatal.watch(store);
   return store;
 }

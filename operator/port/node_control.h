@@ -67,7 +67,7 @@ using RoleResult = tl::expected<api::RoleReport, ChangeFailure>;
 
 // What a cluster does with clients' writes, as far as a migration into it is concerned.
 using TargetResult = tl::expected<api::MigrationTarget, ChangeFailure>;
-enum class TargetChange {
+enum class TargetChange : std::uint8_t {
   claim,  // fences a cluster that is `awaiting`, and no other
   close,  // fences a cluster that is `open`
   open,

@@ -14,7 +14,7 @@ namespace {
 
 using std::chrono::seconds;
 
-enum class Speaks { tcp, mutual_tls, quic, quic_with_certificates, quic_or_tcp };
+enum class Speaks : std::uint8_t { tcp, mutual_tls, quic, quic_with_certificates, quic_or_tcp };
 
 std::string name_of(Speaks speaks) {
   switch (speaks) {

@@ -42,7 +42,8 @@ Report run_and_print_tail(const Level& level, RunOptions options) {
       run_batch(level, {.first = options.seed, .seeds = 1, .repeats = false}, options);
   std::deque<std::string> tail;
   std::array<char, 4096> line{};
-  std::rewind(options.trace);
+  const bool rewound = std::fseek(options.trace, 0, SEEK_SET) == 0;
+  ASPEN_ASSERT(rewound);
   while (summary.last.failed() && std::fgets(line.data(), line.size(), options.trace) != nullptr) {
     tail.emplace_back(line.data());
     if (tail.size() > tail_lines) tail.pop_front();
@@ -104,7 +105,7 @@ std::string to_ranges(const std::set<std::uint64_t>& numbers) {
   for (auto at = numbers.begin(); at != numbers.end();) {
     const std::uint64_t first = *at;
     std::uint64_t last = first;
-    while (++at != numbers.end() && *at == last + 1) ++last;
+    for (++at; at != numbers.end() && *at == last + 1; ++at) ++last;
     if (!text.empty()) text += ',';
     text += std::to_string(first);
     if (last != first) text += '-' + std::to_string(last);

@@ -331,6 +331,7 @@ void Workload::check_member_floor(const Attempt& attempt, AttemptId id) {
 std::vector<std::string> Workload::keys_of(const Operation& operation) const {
   if (operation.kind != Kind::scan) return operation.keys;
   std::vector<std::string> keys;
+  keys.reserve(last_seen_.size());
   for (std::size_t i = 0; i < last_seen_.size(); ++i) keys.push_back(key_of(i));
   return keys;
 }

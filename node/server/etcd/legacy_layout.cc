@@ -107,7 +107,7 @@ bool crosses_volumes(const Result<void>& renamed) {
 // Returns the root.
 Result<std::string> move_roots(FileSystem& files, LogSink& log, const std::string& data_dir,
                                const LayoutPlan& plan) {
-  const std::string inner = data_dir + data_directory::etcd_root;
+  std::string inner = data_dir + data_directory::etcd_root;
   const auto move = [&](const std::string& from, const std::string& to) {
     return files.create_directory(data_dir + "/member")
         .and_then([&] { return files.rename(from, to); })

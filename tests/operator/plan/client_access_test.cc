@@ -149,6 +149,7 @@ class AccessWorld {
     if (!manages_access(*cluster_)) return true;
     if (bug_ == AccessBug::withdraws_only_with_auth && !cluster_->spec.auth) return true;
     std::vector<api::Client> all;
+    all.reserve(clients_.size());
     for (const auto& [user, client] : clients_) all.push_back(client);
     const ClientGrants grants{grants_of(*cluster_, all), [](const std::string&) { return true; }};
     for (const AccessStep& step : plan_access(*cluster_, policy_, grants)) {

@@ -36,7 +36,7 @@ void Replica::step(raft::Input input) {
   check_contact(input);
   transfers_ = transfers_ || std::holds_alternative<raft::Transfer>(input);
   if (auto* sent = std::get_if<raft::SnapshotSent>(&input)) {
-    step_transfer_result(std::move(*sent));
+    step_transfer_result(*sent);
   } else {
     core_->step(std::move(input));
   }
@@ -50,7 +50,7 @@ void Replica::step_transfer_result(raft::SnapshotSent sent) {
   const auto before = peer_in(*core_, sent.to.id);
   const raft::Epoch epoch = sent.epoch;
   const NodeId to = sent.to.id;
-  core_->step(std::move(sent));
+  core_->step(sent);
   const auto after = peer_in(*core_, to);
   if (!before || !after || world_.options().outside) return;
   if (after->match != before->match) {
