@@ -13,7 +13,7 @@ namespace {
 
 // What passes by itself is tried again so often, and after so long.
 constexpr int attempts_max = 20;
-constexpr Duration pause = std::chrono::milliseconds(500);
+constexpr Duration retry_interval = std::chrono::milliseconds(500);
 
 // Nothing took effect, and the same request may succeed soon: the node asked knew an older
 // membership, another change is under way, or a leader is being elected.
@@ -65,7 +65,7 @@ client::Outcome<Response> on_newest_state(client::Client& client, const Progress
   const auto call = [&]() -> client::Outcome<Response> {
     return known_state(client).and_then(attempt);
   };
-  return retry(pause, call, [&](const client::Failure& failure) {
+  return retry(retry_interval, call, [&](const client::Failure& failure) {
     if (!passes(failure) || ++attempts == attempts_max) return false;
     if (std::exchange(told, failure.message) != failure.message) progress("waiting: " + told);
     return true;
@@ -80,7 +80,7 @@ client::Outcome<etcdserverpb::MemberPromoteResponse> promote(client::Client& cli
   const auto until = std::chrono::steady_clock::now() + catch_up.wait;
   std::string told;
   const auto call = [&] { return client.promote(member.node_id()); };
-  return retry(pause, call, [&](client::Failure& failure) {
+  return retry(retry_interval, call, [&](client::Failure& failure) {
     const bool waits = failure.reason == Reason::learner_behind;
     if (!waits && !passes(failure)) return false;
     if (std::chrono::steady_clock::now() >= until) {
@@ -158,7 +158,7 @@ client::Outcome<Report> finish_replacing(client::Client& client, const aspen::v1
   const auto until = std::chrono::steady_clock::now() + arguments.catch_up.wait;
   bool told = false;
   const auto call = [&] { return exchange(client, *lost, fresh, progress); };
-  const auto exchanged = retry(pause, call, [&](client::Failure& failure) {
+  const auto exchanged = retry(retry_interval, call, [&](client::Failure& failure) {
     if (failure.reason != Reason::learner_behind) return false;
     if (std::chrono::steady_clock::now() >= until) {
       failure.message =

@@ -8,6 +8,10 @@ constexpr std::uint64_t fibonacci_multiplier = 0x9e3779b97f4a7c15;
 
 }  // namespace
 
+std::uint64_t BlobCache::Hash::operator()(const Key& key) const noexcept {
+  return (key.first * fibonacci_multiplier + key.second) * fibonacci_multiplier;
+}
+
 std::optional<std::string> BlobCache::find(const BlobPlace& place,
                                            std::size_t value_bytes_max) const {
   const std::lock_guard lock(mutex_);
@@ -23,7 +27,7 @@ std::size_t BlobCache::size_bytes() const {
 
 void BlobCache::record_miss(const BlobPlace& place, const std::string& value) {
   const Key key{place.file, place.offset};
-  const std::uint64_t hash = boost::hash<Key>()(key) * fibonacci_multiplier;
+  const std::uint64_t hash = Hash()(key);
   const std::lock_guard lock(mutex_);
   misses_.resize(std::size_t{1} << miss_slot_bits);
   missed_bytes_ += value.size();

@@ -17,8 +17,6 @@
 #include <utility>
 #include <vector>
 
-#include <boost/container_hash/hash.hpp>
-
 #include "node/storage/rocksdb/blob_file.h"
 
 namespace aspen::storage::rocksdb {
@@ -36,6 +34,9 @@ class BlobCache {
 
  private:
   using Key = std::pair<std::uint64_t, std::uint64_t>;  // file number and offset
+  struct Hash {
+    std::uint64_t operator()(const Key& key) const noexcept;
+  };
   struct Miss {
     std::uint64_t hash = 0;
     std::uint64_t missed_bytes = 0;  // `missed_bytes_` after it; 0: the slot is free
@@ -43,7 +44,7 @@ class BlobCache {
 
   const std::size_t bytes_max_;
   mutable std::mutex mutex_;
-  std::unordered_map<Key, std::string, boost::hash<Key>> values_;
+  std::unordered_map<Key, std::string, Hash> values_;
   std::deque<Key> order_;  // of `values_`, the oldest first
   std::size_t bytes_ = 0;
   std::vector<Miss> misses_;  // by hash; a colliding blob waits for a later read
