@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "node/base/base64.h"
 #include "node/net/tls/chain_check.h"
 #include "node/net/tls/pem.h"
 #include "tests/support/certificates.h"
@@ -75,6 +76,14 @@ TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
   EXPECT_EQ(parse_crls(list + list + "\r\n").size(), 2U);
   for (const std::string& rest : {"\n" + list, " " + list, std::string("x"), list.substr(1)})
     EXPECT_TRUE(parse_crls(list + rest).empty()) << rest.size();
+  const auto pem = [](const std::string& label, const std::string& der) {
+    const std::string body = encode_base64(der);
+    std::string text = "-----BEGIN " + label + "-----\n";
+    for (std::size_t at = 0; at < body.size(); at += 64) text.append(body, at, 64).append("\n");
+    return text + "-----END " + label + "-----\n";
+  };
+  EXPECT_EQ(parse_crls(own.certificate + pem("X509 CRL", list) + pem("CRL", list)).size(), 2U);
+  EXPECT_TRUE(parse_crls(pem("X509 CRL", list) + pem("PKCS7", "other")).empty());
 }
 
 TEST_F(TlsPolicyTest, OnlyTheNamesOfTheCertificateItselfCount) {
