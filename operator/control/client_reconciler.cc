@@ -63,7 +63,7 @@ class ClientReconciler::ClientPass {
     write_access(clients);
     if (!current) return ReconcileResult::suspend(caches_follow);
     read_secrets();
-    if (ca_) record_certificates(clients);
+    record_certificates();
     for (const api::Client& client : clients.all) {
       if (stop_.stop_requested() || !ports_.leads()) return {true, client_retry};
       reconcile_client(client);
@@ -118,6 +118,9 @@ class ClientReconciler::ClientPass {
     secrets_ = {api_.seen(resources::secrets, secret_name(named, SecretKind::authority)),
                 api_.seen(resources::secrets, plan::crl_secret_name(key_.name))};
     if (secrets_.ca != nullptr) ca_ = read_secret(*secrets_.ca);
+    const Object peers = api_.seen(resources::secrets, secret_name(named, SecretKind::nodes));
+    const auto trusting = ca_ || peers == nullptr ? ca_ : read_secret(*peers);
+    if (trusting) authorities_ = trusting->authorities;
     record_.certificates.index.merge(
         read_index(ca_.value_or(SecretContent()), secrets_.crl.get()).to_text());
   }
@@ -132,18 +135,22 @@ class ClientReconciler::ClientPass {
     auto leaf = ports_.authority.inspect(pair.certificate);
     // The bundle has both CAs during a rotation.
     const bool own = leaf && leaf->common_name == plan::client_common_name(client) &&
-                     ports_.authority.fits(pair.certificate, pair.key, ca_->authorities);
+                     ports_.authority.fits(pair.certificate, pair.key, authorities_);
     return own ? std::optional(*std::move(leaf)) : std::nullopt;
   }
 
   // The Secrets also show certificates of release 0.5.0, and those of a pass that was cut short.
-  void record_certificates(const KnownClients& clients) {
+  // Recording needs no CA, and includes deleted clients: what is not recorded is never revoked.
+  void record_certificates() {
+    if (authorities_.empty()) return;
     plan::CertificateIndex& index = record_.certificates.index;
     const Store& secrets = ports_.caches.store(resources::client_secrets);
-    for (const api::Client& client : clients.all) {
-      const Object secret = secrets.find({client.space, client.secret});
-      if (const auto leaf = certificate_in(secret.get(), client))
-        index.record(client, issued_from(*leaf));
+    for (const Object& object : ports_.caches.store(resources::aspen_clients).of_cluster(key_)) {
+      const auto client = api::decode_client(*object);
+      if (!client) continue;
+      const Object secret = secrets.find({client->space, client->secret});
+      if (const auto leaf = certificate_in(secret.get(), *client))
+        index.record(*client, issued_from(*leaf));
     }
   }
 
@@ -351,6 +358,7 @@ class ClientReconciler::ClientPass {
   std::optional<api::Cluster> cluster_;
   IndexWriter::Secrets secrets_;
   std::optional<SecretContent> ca_;  // the content of the CA's Secret
+  std::string authorities_;          // by the CA's Secret, or else by that of the members
   std::set<std::string> withdrawn_;  // uids of clients that are not entitled to their certificate
   std::map<NamespacedName, bool> exposed_;
   AccessWriter::RoleErrors access_errors_;

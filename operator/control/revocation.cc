@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "operator/plan/enforcement.h"
 #include "operator/plan/pod_design.h"
 #include "operator/plan/pods.h"
 
@@ -15,8 +14,10 @@ namespace {
 
 constexpr std::string_view finalizer_domain = ".revocation.aspen.io/";
 
-// Of a pod or a StatefulSet. A pod without volumes is no member.
+// Of a pod or a StatefulSet. Other pods than members carry the cluster's label too.
 bool lacks_crl_volume(const Object& object) {
+  if (text_field(*object, {"metadata", "labels", "app.kubernetes.io/component"}) != "node")
+    return false;
   const Json* const in_template = field(*object, {"spec", "template", "spec"});
   const Json* const pod = in_template != nullptr ? in_template : field(*object, {"spec"});
   return pod != nullptr && pod->contains("volumes") && !plan::has_volume(*pod, plan::crl_volume);
@@ -30,11 +31,7 @@ std::vector<std::string> finalizers_of(const Json& object) {
 }  // namespace
 
 bool accepts_revoked(const ClusterApi& api, const api::Cluster* cluster) {
-  // With authentication, a certificate loses its permissions with its user.
-  const bool needs_no_list =
-      cluster != nullptr && (cluster->spec.tls == api::TlsMode::disabled ||
-                             plan::last_enforced(cluster->status).value_or(false));
-  if (needs_no_list) return false;
+  if (cluster != nullptr && cluster->spec.tls == api::TlsMode::disabled) return false;
   return std::ranges::any_of(api.all_seen(resources::stateful_sets), lacks_crl_volume) ||
          std::ranges::any_of(api.all_seen(resources::pods), lacks_crl_volume);
 }

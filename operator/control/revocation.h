@@ -13,8 +13,9 @@
 
 namespace aspen::control {
 
-// Whether a member would give a revoked certificate all permissions. `cluster` is null if it is
-// absent: its pods or its StatefulSet may have been orphaned.
+// Whether a member would accept a revoked certificate. Authentication makes no difference, because
+// it can be turned off without a restart. `cluster` is null if it is absent: its pods or its
+// StatefulSet may have been orphaned.
 [[nodiscard]] bool accepts_revoked(const ClusterApi& api, const api::Cluster* cluster);
 
 // The clusters that the client's finalizers name, as NAMESPACE.revocation.aspen.io/NAME.

@@ -6,6 +6,7 @@
 
 #include "node/base/base64.h"
 #include "operator/control/revocation.h"
+#include "operator/plan/enforcement.h"
 #include "tests/operator/control/client_fixture.h"
 
 namespace aspen::control {
@@ -284,6 +285,44 @@ TEST_F(RevocationTest, AClientIsHeldWithoutPodsAndWithoutTheCa) {
   EXPECT_TRUE(is_held("shop"));
   mount_in_template("crl");
   EXPECT_FALSE(is_held("shop"));
+}
+
+TEST_F(RevocationTest, AClientIsHeldAlthoughAuthenticationIsEnforced) {
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  ask_full("green", "shop");
+  mount("config");
+  ASSERT_TRUE(is_held("shop"));
+  world_.nodes.reports.begin()->second.auth_enforced = true;
+  world_.clock.advance(std::chrono::minutes(1));
+  static_cast<void>(world_.pass());
+  ASSERT_EQ(world_.condition(plan::auth_condition).status, api::Truth::yes);
+  EXPECT_TRUE(is_held("shop"));
+}
+
+TEST_F(RevocationTest, OnlyAMemberHoldsAClient) {
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  ask_full("green", "shop");
+  const Json labels = {{"aspen.io/cluster", "c"}};
+  world_.kube.put(resources::pods,
+                  {{"metadata", {{"namespace", "blue"}, {"name", "shell"}, {"labels", labels}}},
+                   {"spec", {{"volumes", Json::array({{{"name", "token"}}})}}}});
+  EXPECT_FALSE(is_held("shop"));
+}
+
+TEST_F(RevocationTest, AClientThatIsFirstSeenWithoutTheCaIsRevokedOnceThatIsBack) {
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  ask_full("green", "shop");
+  reconcile();
+  const std::string serial = serial_of("green", "shop");
+  edit_secret("c-ca", R"({"data": {"clients.json": null}})");
+  Json ca = secret("blue", "c-ca");
+  for (const char* name : {"uid", "resourceVersion"}) ca["metadata"].erase(name);
+  for (const char* name : {"c-ca", "c-crl"}) world_.kube.erase(resources::secrets, {"blue", name});
+  mount("config");
+  EXPECT_TRUE(is_held("shop"));
+  edit_client("green", "shop", R"({"metadata": {"deletionTimestamp": "2031-04-01T12:30:00Z"}})");
+  world_.kube.put(resources::secrets, ca);
+  EXPECT_TRUE(is_held("shop") && is_revoked(serial));
 }
 
 TEST_F(RevocationTest, AnInheritedAccessEndsWithTheFieldThatReplacedIt) {
