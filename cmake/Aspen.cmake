@@ -26,7 +26,8 @@ if(ASPEN_CCACHE)
 endif()
 find_program(ASPEN_MOLD mold)
 if(ASPEN_MOLD AND NOT CMAKE_CROSSCOMPILING)
-  add_link_options(-fuse-ld=mold)
+  # The mold of Debian 13 cannot read the linker script by which GCC adds libatomic.
+  add_link_options(-fuse-ld=mold $<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
 endif()
 
 # Who works on a few files may prefer -DCMAKE_UNITY_BUILD=OFF.

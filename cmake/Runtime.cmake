@@ -26,6 +26,8 @@ aspen_find_gcc_file(libgcc.a original)
 cmake_path(GET original PARENT_PATH gcc_folder)
 cmake_path(GET gcc_folder FILENAME gcc_version)
 set(ASPEN_RUNTIME_VERSION ${gcc_version} CACHE INTERNAL "version of GCC's runtime libraries")
+# It recognizes a stripped program by its build ID, which not every compiler adds unasked.
+add_link_options(LINKER:--build-id=sha1)
 
 # Not CMAKE_BUILD_RPATH, which pads the path with an empty entry: the working directory.
 add_link_options("LINKER:-rpath,$ORIGIN/../lib/aspen")

@@ -52,6 +52,7 @@ class Options(unittest.TestCase):
                      "tests/summary"):
             shutil.copy(SOURCE / file, self.home / file)
         shutil.copy("/bin/true", self.home / "docker/install-packages")
+        (self.home / "tests/requirements.txt").touch()
         (self.home / "CMakeLists.txt").write_text(WARNING_PROJECT)
         (self.home / "main.c").write_text("int main(void) { int unused; return 0; }\n")
         inherited = {name: value for name, value in os.environ.items()
