@@ -17,7 +17,7 @@ add_executable(aspen-node main.c)
 add_executable(aspenctl main.c)
 enable_testing()
 add_test(NAME main_test COMMAND aspenctl)
-file(WRITE ${CMAKE_BINARY_DIR}/tests.txt "main_test unit quick . aspenctl")
+file(WRITE ${CMAKE_BINARY_DIR}/tests.txt "main_test unit short . aspenctl")
 """
 
 
