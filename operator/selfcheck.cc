@@ -160,7 +160,7 @@ const std::vector<Right>& rights_in_watched_namespaces() {
       {"", "secrets", {"delete"}, "an AspenClient that loses its permission keeps its Secret"},
       {"", "services", {"delete"}, adoption},
       {"", "configmaps", {"delete"}, adoption},
-      {"aspen.io", "aspenclients", {"list", "watch"}, clients},
+      {"aspen.io", "aspenclients", {"list", "watch", "patch"}, clients},
       {"aspen.io", "aspenclients/status", {"patch"}, clients},
       {"aspen.io", "aspenbackups", {"list", "watch", "create", "delete"}, backups},
       {"aspen.io", "aspenbackups/status", {"patch"}, backups},

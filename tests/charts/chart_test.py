@@ -167,7 +167,7 @@ class Rendering(unittest.TestCase):
     def test_argo_cd_and_flux_never_prune_what_helm_keeps(self):
         kept = [document["metadata"]["annotations"] for document in render()
                 if "helm.sh/resource-policy" in document["metadata"].get("annotations", {})]
-        self.assertEqual(len(kept), 11)
+        self.assertEqual(len(kept), 13)
         for annotations in kept:
             self.assertEqual(annotations["argocd.argoproj.io/sync-options"],
                              "Prune=false,Delete=false")
