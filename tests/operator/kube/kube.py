@@ -178,8 +178,10 @@ def load_program(folder, program):
     shutil.copy(path, os.path.join(tree, "bin", name))
     for library in run(["ldd", path], check=False).stdout.split():
         if library.startswith("/"):
-            os.makedirs(tree + os.path.dirname(library), exist_ok=True)
-            shutil.copy(library, tree + library)
+            # The program names only the loader by its path; that searches /usr/lib.
+            place = tree + (os.path.dirname(library) if "/ld-linux" in library else "/usr/lib")
+            os.makedirs(place, exist_ok=True)
+            shutil.copy(library, place)
     tool = os.path.join(SOURCE, "docker/image-archive")
     layer, archive = os.path.join(folder, f"{name}.layer"), os.path.join(folder, f"{name}.tar")
     run([tool, "layer", "--tree", tree, "--out", layer])
