@@ -19,8 +19,12 @@ include(GNUInstallDirs)
 # Without that SLOPPINESS it keeps nothing that has precompiled headers; no source names the time.
 find_program(ASPEN_CCACHE ccache)
 if(ASPEN_CCACHE)
-  set(launcher env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
-               CCACHE_SLOPPINESS=pch_defines,time_macros ${ASPEN_CCACHE})
+  # Unless it knows that c++ is GCC, it rejects the precompiled headers of another checkout.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    set(compiler_type CCACHE_COMPILERTYPE=gcc)
+  endif()
+  set(launcher env ${compiler_type} CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+               CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${ASPEN_CCACHE})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
 endif()
