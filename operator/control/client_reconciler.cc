@@ -68,11 +68,11 @@ class ClientReconciler::ClientPass {
       if (stop_.stop_requested() || !ports_.leads()) return {true, client_retry};
       reconcile_client(client);
     }
-    if (ca_) revoke_certificates(clients);
+    if (!authorities_.empty()) revoke_certificates(clients);
     const bool holds = hold_deletions();
     if (failed_) return {true, client_retry};
     if (holds) return {false, held_check};
-    if (!listed && ca_) return {false, unlisted_check};
+    if (!listed && !authorities_.empty()) return {false, unlisted_check};
     return {false, clients.all.empty() ? Duration() : renewal_check};
   }
 
@@ -116,13 +116,17 @@ class ClientReconciler::ClientPass {
     api::Cluster named;
     named.name = key_.name;
     secrets_ = {api_.seen(resources::secrets, secret_name(named, SecretKind::authority)),
-                api_.seen(resources::secrets, plan::crl_secret_name(key_.name))};
+                api_.seen(resources::secrets, plan::crl_secret_name(key_.name)),
+                api_.seen(resources::secrets, secret_name(named, SecretKind::nodes))};
     if (secrets_.ca != nullptr) ca_ = read_secret(*secrets_.ca);
-    const Object peers = api_.seen(resources::secrets, secret_name(named, SecretKind::nodes));
-    const auto trusting = ca_ || peers == nullptr ? ca_ : read_secret(*peers);
-    if (trusting) authorities_ = trusting->authorities;
-    record_.certificates.index.merge(
-        read_index(ca_.value_or(SecretContent()), secrets_.crl.get()).to_text());
+    if (!ca_) secrets_.ca = nullptr;
+    const auto peers = secrets_.peers != nullptr ? read_secret(*secrets_.peers) : std::nullopt;
+    if (!peers) secrets_.peers = nullptr;
+    if (ca_ || peers) authorities_ = ca_ ? ca_->authorities : peers->authorities;
+    // Later ones override: a CA's Secret that is restored has an older index.
+    plan::CertificateIndex& index = record_.certificates.index;
+    if (ca_) index.merge(ca_->index);
+    index.merge(read_index(peers.value_or(SecretContent()), secrets_.crl.get()).to_text());
   }
 
   // Nothing unless the Secret is the client's, and has a certificate that the CA issued for it.

@@ -23,35 +23,49 @@ std::string update_secret(ClusterApi& api, const Json& secret, Json changes) {
   return written ? "" : "Secret " + name + " cannot be updated: " + to_string(written.error());
 }
 
+// The changes that put the text into the Secret's annotation, or remove that if the text is empty.
+Json with_annotation(const Json& secret, const std::string& text) {
+  Json changes = Json::object();
+  if (!text.empty() ||
+      field(secret, {"metadata", "annotations", certificate_index_annotation}) != nullptr) {
+    changes["metadata"]["annotations"][certificate_index_annotation] =
+        text.empty() ? Json() : Json(text);
+  }
+  return changes;
+}
+
 }  // namespace
 
 void IndexWriter::save(ClusterApi& api, SecretMaker& maker, const Secrets& secrets) {
-  const Json text = index.empty() ? Json() : Json(encode_base64(index.to_text()));
-  const Json with_index = {{"data", {{certificate_index_key, text}}}};
+  const std::string text = index.empty() ? "" : index.to_text();
+  const Json data = text.empty() ? Json() : Json(encode_base64(text));
+  const Json with_index = {{"data", {{certificate_index_key, data}}}};
   error_.clear();
+  const auto update = [&](const Json& secret, Json changes) {
+    if (std::string error = update_secret(api, secret, std::move(changes)); error_.empty())
+      error_ = std::move(error);
+  };
   if (secrets.crl != nullptr) {
-    Json crl = *secrets.crl;
-    crl.merge_patch(with_index);
     Json changes = with_index;
-    // A CA that cannot sign makes the cluster Degraded, and the list follows once it can.
-    const auto list = maker.make_crl(read_secret(*secrets.ca).value(), &crl);
-    if (list && *list) {
-      changes = **list;
-      changes["data"][certificate_index_key] = text;
+    if (secrets.ca != nullptr) {
+      Json crl = *secrets.crl;
+      crl.merge_patch(with_index);
+      // A CA that cannot sign makes the cluster Degraded, and the list follows once it can.
+      const auto list = maker.make_crl(read_secret(*secrets.ca).value(), &crl);
+      if (list && *list) changes = **list;
+      changes["data"][certificate_index_key] = data;
     }
-    error_ = update_secret(api, *secrets.crl, std::move(changes));
+    update(*secrets.crl, std::move(changes));
   }
-  const bool immutable = is_true(*secrets.ca, {"immutable"});
-  Json copy = immutable ? Json::object() : with_index;
-  const bool annotated =
-      field(*secrets.ca, {"metadata", "annotations", certificate_index_annotation}) != nullptr;
-  const bool annotates = immutable && !index.empty();
-  if (annotated || annotates) {
-    copy["metadata"]["annotations"][certificate_index_annotation] =
-        annotates ? Json(index.to_text()) : Json();
+  if (secrets.ca != nullptr) {
+    const bool immutable = is_true(*secrets.ca, {"immutable"});
+    Json copy = with_annotation(*secrets.ca, immutable ? text : "");
+    if (!immutable) copy.update(with_index);
+    update(*secrets.ca, std::move(copy));
   }
-  if (std::string error = update_secret(api, *secrets.ca, std::move(copy)); error_.empty())
-    error_ = std::move(error);
+  // The members' copy is removed only once the CA's Secret has the index again.
+  if (secrets.peers != nullptr && (secrets.ca == nullptr || error_.empty()))
+    update(*secrets.peers, with_annotation(*secrets.peers, secrets.ca == nullptr ? text : ""));
   failures_ = error_.empty() ? 0 : failures_ + 1;
 }
 

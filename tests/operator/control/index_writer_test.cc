@@ -321,8 +321,11 @@ TEST_F(RevocationTest, AClientThatIsFirstSeenWithoutTheCaIsRevokedOnceThatIsBack
   mount("config");
   EXPECT_TRUE(is_held("shop"));
   edit_client("green", "shop", R"({"metadata": {"deletionTimestamp": "2031-04-01T12:30:00Z"}})");
+  world_.kube.erase(resources::secrets, {"green", "shop"});
+  EXPECT_TRUE(is_held("shop"));
   world_.kube.put(resources::secrets, ca);
   EXPECT_TRUE(is_held("shop") && is_revoked(serial));
+  EXPECT_EQ(read_secret(secret("blue", "c-peer-tls")).value().index, "");
 }
 
 TEST_F(RevocationTest, AnInheritedAccessEndsWithTheFieldThatReplacedIt) {
