@@ -116,17 +116,14 @@ class ClientReconciler::ClientPass {
     api::Cluster named;
     named.name = key_.name;
     secrets_ = {api_.seen(resources::secrets, secret_name(named, SecretKind::authority)),
-                api_.seen(resources::secrets, plan::crl_secret_name(key_.name)),
-                api_.seen(resources::secrets, secret_name(named, SecretKind::nodes))};
+                api_.seen(resources::secrets, plan::crl_secret_name(key_.name))};
     if (secrets_.ca != nullptr) ca_ = read_secret(*secrets_.ca);
     if (!ca_) secrets_.ca = nullptr;
-    const auto peers = secrets_.peers != nullptr ? read_secret(*secrets_.peers) : std::nullopt;
-    if (!peers) secrets_.peers = nullptr;
-    if (ca_ || peers) authorities_ = ca_ ? ca_->authorities : peers->authorities;
-    // Later ones override: a CA's Secret that is restored has an older index.
-    plan::CertificateIndex& index = record_.certificates.index;
-    if (ca_) index.merge(ca_->index);
-    index.merge(read_index(peers.value_or(SecretContent()), secrets_.crl.get()).to_text());
+    const Object peers = api_.seen(resources::secrets, secret_name(named, SecretKind::nodes));
+    const auto trusting = ca_ || peers == nullptr ? ca_ : read_secret(*peers);
+    if (trusting) authorities_ = trusting->authorities;
+    record_.certificates.index.merge(
+        read_index(ca_.value_or(SecretContent()), secrets_.crl.get()).to_text());
   }
 
   // Nothing unless the Secret is the client's, and has a certificate that the CA issued for it.
@@ -197,7 +194,10 @@ class ClientReconciler::ClientPass {
       const bool deleting = field(*object, {"metadata", "deletionTimestamp"}) != nullptr;
       if (exposed && !deleting && record_.certificates.index.has_certificate(*client))
         clusters.insert(key_);
-      std::erase_if(clusters, [this](const auto& key) { return !is_exposed(key).value_or(true); });
+      std::erase_if(clusters, [this](const NamespacedName& key) {
+        const bool unsaved = key == key_ && !record_.certificates.saved();
+        return !unsaved && !is_exposed(key).value_or(true);
+      });
       ClusterApi api = api_of({client->space, key_.name});
       if (const ApiResult<void> set = set_revocation_finalizers(api, *object, clusters); !set)
         note_failure(*client, set.error());

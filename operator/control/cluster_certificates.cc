@@ -80,12 +80,16 @@ std::string ClusterCertificates::revocation_trouble() const {
 }
 
 StepResult<> ClusterCertificates::write_crl() {
-  const auto ca = in_use() ? known(SecretKind::authority) : std::nullopt;
-  if (!ca) return {};
+  if (!in_use()) return {};
+  const auto ca = known(SecretKind::authority);
+  if (!ca && !known(SecretKind::nodes)) return {};
   const std::string name = plan::crl_secret_name(cluster_.name);
   const auto present = ports_.children.find(resources::secrets, name);
   if (!present) return tl::unexpected<Obstacle>(present.error());
-  const auto made = SecretMaker(ports_.authority, now_).make_crl(*ca, present->get());
+  if (!ca && *present != nullptr) return {};
+  // Without the CA the Secret gets no list, but the index of certificates needs it to exist.
+  const auto made = ca ? SecretMaker(ports_.authority, now_).make_crl(*ca, present->get())
+                       : Result<std::optional<Json>>(std::optional(Json::object()));
   if (!made) return Obstacle::failed("Secret " + name + ": " + made.error().what);
   if (!*made) return {};
   Json secret = {{"apiVersion", "v1"},

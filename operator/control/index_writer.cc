@@ -23,13 +23,16 @@ std::string update_secret(ClusterApi& api, const Json& secret, Json changes) {
   return written ? "" : "Secret " + name + " cannot be updated: " + to_string(written.error());
 }
 
-// The changes that put the text into the Secret's annotation, or remove that if the text is empty.
-Json with_annotation(const Json& secret, const std::string& text) {
-  Json changes = Json::object();
-  if (!text.empty() ||
-      field(secret, {"metadata", "annotations", certificate_index_annotation}) != nullptr) {
+// The data of an immutable Secret cannot change, so its copy of the index is an annotation.
+Json changes_of_ca(const Json& ca, const plan::CertificateIndex& index, const Json& with_index) {
+  const bool immutable = is_true(ca, {"immutable"});
+  Json changes = immutable ? Json::object() : with_index;
+  const bool annotated =
+      field(ca, {"metadata", "annotations", certificate_index_annotation}) != nullptr;
+  const bool annotates = immutable && !index.empty();
+  if (annotated || annotates) {
     changes["metadata"]["annotations"][certificate_index_annotation] =
-        text.empty() ? Json() : Json(text);
+        annotates ? Json(index.to_text()) : Json();
   }
   return changes;
 }
@@ -37,14 +40,9 @@ Json with_annotation(const Json& secret, const std::string& text) {
 }  // namespace
 
 void IndexWriter::save(ClusterApi& api, SecretMaker& maker, const Secrets& secrets) {
-  const std::string text = index.empty() ? "" : index.to_text();
-  const Json data = text.empty() ? Json() : Json(encode_base64(text));
-  const Json with_index = {{"data", {{certificate_index_key, data}}}};
+  const Json text = index.empty() ? Json() : Json(encode_base64(index.to_text()));
+  const Json with_index = {{"data", {{certificate_index_key, text}}}};
   error_.clear();
-  const auto update = [&](const Json& secret, Json changes) {
-    if (std::string error = update_secret(api, secret, std::move(changes)); error_.empty())
-      error_ = std::move(error);
-  };
   if (secrets.crl != nullptr) {
     Json changes = with_index;
     if (secrets.ca != nullptr) {
@@ -53,19 +51,15 @@ void IndexWriter::save(ClusterApi& api, SecretMaker& maker, const Secrets& secre
       // A CA that cannot sign makes the cluster Degraded, and the list follows once it can.
       const auto list = maker.make_crl(read_secret(*secrets.ca).value(), &crl);
       if (list && *list) changes = **list;
-      changes["data"][certificate_index_key] = data;
+      changes["data"][certificate_index_key] = text;
     }
-    update(*secrets.crl, std::move(changes));
+    error_ = update_secret(api, *secrets.crl, std::move(changes));
   }
   if (secrets.ca != nullptr) {
-    const bool immutable = is_true(*secrets.ca, {"immutable"});
-    Json copy = with_annotation(*secrets.ca, immutable ? text : "");
-    if (!immutable) copy.update(with_index);
-    update(*secrets.ca, std::move(copy));
+    std::string error =
+        update_secret(api, *secrets.ca, changes_of_ca(*secrets.ca, index, with_index));
+    if (error_.empty()) error_ = std::move(error);
   }
-  // The members' copy is removed only once the CA's Secret has the index again.
-  if (secrets.peers != nullptr && (secrets.ca == nullptr || error_.empty()))
-    update(*secrets.peers, with_annotation(*secrets.peers, secrets.ca == nullptr ? text : ""));
   failures_ = error_.empty() ? 0 : failures_ + 1;
 }
 

@@ -1,7 +1,7 @@
 // Saves the index of the AspenClients' certificates, and with it the members' revocation list. The
 // index is in the list's Secret, and a copy in the CA's. Both outlive the resource, so revocations
-// are recorded also while the cluster is absent, hibernated or paused. While the CA is missing, the
-// copy is on the members' Secret, and only signing the list waits.
+// are recorded also while the cluster is absent, hibernated or paused. While the CA is missing,
+// only signing the list waits.
 //
 // Invariant: losing one Secret's index readmits nobody. Each is rebuilt from the other.
 //
@@ -21,9 +21,8 @@ namespace aspen::control {
 class IndexWriter {
  public:
   struct Secrets {
-    Object ca;     // null, or it has a content
-    Object crl;    // null until the cluster's reconcile has created it
-    Object peers;  // may be null
+    Object ca;   // null, or it has a content
+    Object crl;  // null until the cluster's reconcile has created it
   };
 
   // It outlasts a pass, and so has what could not be saved yet, or was removed from the Secrets.

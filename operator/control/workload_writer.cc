@@ -203,7 +203,8 @@ void WorkloadWriter::design_pods(const std::optional<plan::PodDesign>& adopted) 
   if (adopted && present.stateful_set != nullptr) present.remembered = &*adopted;
   if (plan::drops_design(facts_)) present = {};
   const Object crl = ports_.api.seen(resources::secrets, plan::crl_secret_name(cluster.name));
-  present.has_revocations = !read_index({}, crl.get()).revoked().empty();
+  const bool has_list = crl != nullptr && field(*crl, {"data", plan::crl_key}) != nullptr;
+  present.has_revocations = has_list && !read_index({}, crl.get()).revoked().empty();
   design_ = plan::design_pods(cluster, ports_.defaults, present);
   ports_.record = {cluster.uid, plan::to_text(design_)};
   if (cluster.status.is("Initialized")) remembered_ = std::move(remembered);

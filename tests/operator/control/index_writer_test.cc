@@ -318,14 +318,33 @@ TEST_F(RevocationTest, AClientThatIsFirstSeenWithoutTheCaIsRevokedOnceThatIsBack
   Json ca = secret("blue", "c-ca");
   for (const char* name : {"uid", "resourceVersion"}) ca["metadata"].erase(name);
   for (const char* name : {"c-ca", "c-crl"}) world_.kube.erase(resources::secrets, {"blue", name});
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}, {"paused", true}});
+  world_.begin_anew();
+  static_cast<void>(world_.pass());
   mount("config");
   EXPECT_TRUE(is_held("shop"));
-  edit_client("green", "shop", R"({"metadata": {"deletionTimestamp": "2031-04-01T12:30:00Z"}})");
-  world_.kube.erase(resources::secrets, {"green", "shop"});
-  EXPECT_TRUE(is_held("shop"));
+  delete_client("green", "shop");
+  world_.kube.erase(resources::aspen_clusters, world_.key);
+  world_.kube.erase(resources::secrets, {"blue", "c-peer-tls"});
+  reconcile_after_restart();
   world_.kube.put(resources::secrets, ca);
-  EXPECT_TRUE(is_held("shop") && is_revoked(serial));
-  EXPECT_EQ(read_secret(secret("blue", "c-peer-tls")).value().index, "");
+  reconcile_after_restart();
+  EXPECT_TRUE(is_revoked(serial));
+  EXPECT_TRUE(
+      has(decode_base64(text_field(secret("blue", "c-crl"), {"data", "crl.pem"})).value(), serial));
+}
+
+TEST_F(RevocationTest, AClientIsHeldUntilItsRevocationIsSaved) {
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  ask_full("green", "shop");
+  mount("config");
+  ASSERT_TRUE(is_held("shop"));
+  refuse(world_, "/secrets/c-crl", 403);
+  edit_client("green", "shop", R"({"metadata": {"deletionTimestamp": "2031-04-01T12:30:00Z"}})");
+  mount("crl");
+  EXPECT_TRUE(is_held("shop"));
+  world_.kube.fault = nullptr;
+  EXPECT_FALSE(is_held("shop"));
 }
 
 TEST_F(RevocationTest, AnInheritedAccessEndsWithTheFieldThatReplacedIt) {
