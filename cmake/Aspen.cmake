@@ -79,6 +79,8 @@ if(ASPEN_SANITIZE)
     add_compile_options(-Wno-error=maybe-uninitialized)
   endif()
 endif()
+# Libraries name dependencies that the programs do not use. Not every compiler drops them unasked.
+add_link_options(LINKER:--as-needed)
 include(Hardening)
 include(Runtime)
 

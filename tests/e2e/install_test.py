@@ -61,7 +61,10 @@ def packages_of(program):
     for line in output_of("ldd", program).splitlines():
         found = re.search(r"(/\S+) \(0x", line)
         check(found or "linux-vdso" in line, f"{program} lacks a library: {line.strip()}")
-        if found:
+        if found and os.path.basename(found[1]) in ("libstdc++.so.6", "libgcc_s.so.1"):
+            check(found[1].startswith(os.path.dirname(program) + "/../lib/aspen/"),
+                  f"{program} does not use the installed runtime library: {found[1]}")
+        elif found:
             libraries.append(found[1])
     # dpkg knows a file by its old name or by the one under /usr.
     names = {library: {name.removeprefix(prefix) for name in (library, os.path.realpath(library))
