@@ -10,7 +10,7 @@ set(CMAKE_SYSROOT ${ASPEN_SYSROOT})
 file(GLOB gcc_folder ${ASPEN_SYSROOT}/opt/gcc/lib/gcc/*/*)
 set(CMAKE_C_FLAGS_INIT "--target=aarch64-linux-gnu --gcc-install-dir=${gcc_folder}")
 set(CMAKE_CXX_FLAGS_INIT ${CMAKE_C_FLAGS_INIT})
-set(CMAKE_EXE_LINKER_FLAGS_INIT -fuse-ld=mold)
+set(CMAKE_EXE_LINKER_FLAGS_INIT "-fuse-ld=mold -L${ASPEN_SYSROOT}/opt/gcc/lib")  # libatomic
 
 # Programs that the build runs are this machine's; all else is found in the sysroot alone.
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
