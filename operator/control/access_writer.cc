@@ -63,6 +63,12 @@ AccessWriter::RoleErrors AccessWriter::write(const ReconcilerPorts& ports,
         errors.emplace(step.role, "the cluster is read-only, and has the users of its primary");
       return true;
     }
+    if (step.change.kind == auth::Change::Kind::disable && clients.revocation_pending) {
+      errors.emplace(step.role,
+                     "authentication stays on until the members have restarted with the "
+                     "revocation list");
+      return true;
+    }
     if (step.withdraws || !cluster.spec.paused) return false;
     errors.emplace(step.role, "the cluster is paused");
     return true;

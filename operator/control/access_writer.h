@@ -18,6 +18,8 @@ namespace aspen::control {
 struct KnownClients {
   std::vector<api::Client> all;
   plan::NamespaceFilter complete_for;  // the namespaces whose AspenClients were listed
+  // The members accept a revoked certificate, which only authentication keeps from all keys.
+  bool revocation_pending = false;
 };
 
 class AccessWriter {

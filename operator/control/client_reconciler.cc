@@ -59,7 +59,8 @@ class ClientReconciler::ClientPass {
     const bool current = record_.own_writes.shown(ports_.clock.now());
     const Store& store = ports_.caches.store(resources::aspen_clients);
     const bool listed = store.synced_scopes().size() == store.scope_count();
-    const KnownClients clients = read_clients();
+    KnownClients clients = read_clients();
+    clients.revocation_pending = revocation_is_pending();
     write_access(clients);
     if (!current) return ReconcileResult::suspend(caches_follow);
     read_secrets();
@@ -91,6 +92,17 @@ class ClientReconciler::ClientPass {
         clients.all.push_back(*std::move(client));
     }
     return clients;
+  }
+
+  // A deletion counts before its revocation is saved.
+  [[nodiscard]] bool revocation_is_pending() {
+    if (!is_exposed(key_).value_or(true)) return false;
+    const Object crl = api_.seen(resources::secrets, plan::crl_secret_name(key_.name));
+    return !read_index({}, crl.get()).revoked().empty() ||
+           std::ranges::any_of(api_.all_seen(resources::aspen_clients), [this](const Object& each) {
+             return field(*each, {"metadata", "deletionTimestamp"}) != nullptr &&
+                    revocation_finalizers(*each).contains(key_);
+           });
   }
 
   void write_access(const KnownClients& clients) {
@@ -129,7 +141,7 @@ class ClientReconciler::ClientPass {
   // Nothing unless the Secret is the client's, and has a certificate that the CA issued for it.
   [[nodiscard]] std::optional<CertificateFacts> certificate_in(const Json* secret,
                                                                const api::Client& client) const {
-    if (!is_usable_by(secret, client)) return std::nullopt;
+    if (authorities_.empty() || !is_usable_by(secret, client)) return std::nullopt;
     const auto content = read_secret(*secret);
     if (!content) return std::nullopt;
     const KeyPair& pair = content->pair;
@@ -303,6 +315,13 @@ class ClientReconciler::ClientPass {
     if (!authority) {
       const std::string why = authority.error() + (present ? revoke(api, client, *present) : "");
       if (cluster_ && !plan::is_open_to(*cluster_, client.space)) return {false, why};
+      // What 0.5.0 gave it is recorded now, while the certificate can still be verified.
+      if (cluster_ && client.status.access == api::Client::Access::unrecorded &&
+          certificate_in(present.get(), client)) {
+        const auto status =
+            plan::plan_credential(*cluster_, client, facts_of(client, present.get())).status;
+        return {false, why, 0, status.access, status.legacy_access_to};
+      }
       // The records of its access outlast the absence of the cluster or of its CA.
       return {false, why, 0, client.status.access, client.status.legacy_access_to};
     }

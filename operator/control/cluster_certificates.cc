@@ -75,7 +75,9 @@ std::string ClusterCertificates::revocation_trouble() const {
   }
   if (!cluster_.spec.paused || !accepts_revoked(ports_.api, &cluster_)) return {};
   if (read_index({}, crl.get()).revoked().empty()) return {};
-  return "The members accept revoked certificates until they restart with the revocation list: "
+  const std::string ca = secret_name(cluster_, SecretKind::authority);
+  return "The members accept revoked certificates until they restart with the revocation list: " +
+         (known(SecretKind::authority) ? "" : "restore Secret " + ca + ", and then ") +
          "resume the paused cluster";
 }
 

@@ -299,6 +299,28 @@ TEST_F(RevocationTest, AClientIsHeldAlthoughAuthenticationIsEnforced) {
   EXPECT_TRUE(is_held("shop"));
 }
 
+TEST_F(RevocationTest, AuthenticationStaysOnWhileAMemberAcceptsARevokedCertificate) {
+  const auto ask_for_auth = [this](bool enabled) {
+    world_.ask_for(1, {{"clientNamespaces", {"green"}}, {"auth", {{"enabled", enabled}}}});
+  };
+  ask_for_auth(true);
+  ask_full("green", "shop");
+  mount("config");
+  ASSERT_TRUE(is_held("shop") && world_.nodes.policy.enabled());
+  edit_client("green", "shop", R"({"metadata": {"deletionTimestamp": "2031-04-01T12:30:00Z"}})");
+  ask_for_auth(false);
+  EXPECT_TRUE(is_held("shop") && world_.nodes.policy.enabled());
+  mount("crl");
+  EXPECT_FALSE(is_held("shop") || world_.nodes.policy.enabled());
+}
+
+TEST_F(RevocationTest, AnInheritedAccessIsRecordedWithoutTheCa) {
+  report_no_authentication();
+  inherit("shop");
+  world_.kube.erase(resources::secrets, {"blue", "c-ca"});
+  EXPECT_EQ(look_at("blue", "shop").legacy_access_to, "blue/c");
+}
+
 TEST_F(RevocationTest, OnlyAMemberHoldsAClient) {
   world_.ask_for(1, {{"clientNamespaces", {"green"}}});
   ask_full("green", "shop");
