@@ -34,8 +34,9 @@ class Certificates:
         self.ca, self.cert, self.key = (os.path.join(folder, name)
                                         for name in ("ca.crt", "tls.crt", "tls.key"))
         ca_key = os.path.join(folder, "ca.key")
-        self._make(self.ca, ca_key, "/CN=an authority")
-        extensions = [word for each in (*FOR_BOTH, f"subjectAltName=IP:{address}")
+        self._make(self.ca, ca_key, "/CN=an authority",
+                   "-addext", "keyUsage=critical,keyCertSign,cRLSign")
+        extensions = [word for each in (*FOR_BOTH, f"subjectAltName=IP:{address},DNS:aspen.test")
                       for word in ("-addext", each)]
         self._make(self.cert, self.key, "/CN=a test", "-CA", self.ca, "-CAkey", ca_key, *extensions)
 

@@ -57,8 +57,10 @@ class Cluster {
     const includeDirs = [path.join(process.env.ASPEN_SOURCE, "proto")];
     const schemas = grpc.loadPackageDefinition(
       loadSync(files, { includeDirs, keepCase: true, longs: String, enums: String, defaults: true }));
+    // Node.js refuses an IP address as the server's name.
+    const options = { "grpc.ssl_target_name_override": "aspen.test" };
     // One connection, to a member that answers.
-    const connect = (Client) => new Client("ipv4:" + endpoints, credentials(folder));
+    const connect = (Client) => new Client("ipv4:" + endpoints, credentials(folder), options);
     this.kv = connect(schemas.etcdserverpb.KV);
     this.watch = connect(schemas.etcdserverpb.Watch);
     this.lease = connect(schemas.etcdserverpb.Lease);
