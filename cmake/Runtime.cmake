@@ -29,6 +29,7 @@ set(ASPEN_RUNTIME_VERSION ${gcc_version} CACHE INTERNAL "version of GCC's runtim
 # It recognizes a stripped program by its build ID, which not every compiler adds unasked.
 add_link_options(LINKER:--build-id=sha1)
 
-# Not CMAKE_BUILD_RPATH, which pads the path with an empty entry: the working directory.
-add_link_options("LINKER:-rpath,$ORIGIN/../lib/aspen")
+# Not CMAKE_BUILD_RPATH, which pads the path with an empty entry: the working directory. The
+# second entry serves a chroot without /proc, where the loader cannot resolve $ORIGIN.
+add_link_options("LINKER:-rpath,$ORIGIN/../lib/aspen:${CMAKE_INSTALL_PREFIX}/lib/aspen")
 install(DIRECTORY ${ASPEN_RUNTIME} DESTINATION lib COMPONENT aspen-runtime)
