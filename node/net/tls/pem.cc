@@ -5,6 +5,7 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -67,6 +68,20 @@ Result<std::vector<Block>> blocks_of(std::string_view content) {
     OPENSSL_clear_free(der, block.der.size());
   }
   return blocks;
+}
+
+// Text between blocks is a comment. A line that begins like a DER sequence or like a BEGIN mark in
+// base64 is not: it is a list that lost its marks, or that was copied from a Kubernetes Secret.
+bool has_bare_base64(std::string_view text) {
+  constexpr std::size_t line_bytes_min = 64;
+  bool in_block = false;
+  for (const auto each : std::views::split(text, '\n')) {
+    const std::string_view line = trimmed(std::string_view(each));
+    in_block = line.contains(begin_mark) || (in_block && !line.contains(end_mark));
+    const bool encoded = line.starts_with("MI") || line.starts_with("LS0tLS1");
+    if (!in_block && encoded && line.size() >= line_bytes_min && !line.contains(' ')) return true;
+  }
+  return false;
 }
 
 bool is_certificate(std::string_view label) {
@@ -148,6 +163,7 @@ KeyPtr parse_key(std::string_view content) {
 
 std::vector<CrlPtr> parse_crls(std::string_view content) {
   std::vector<CrlPtr> lists;
+  if (has_bare_base64(content)) return lists;
   for (const Block& block : blocks_of(content).value_or(std::vector<Block>())) {
     if (block.label == PEM_STRING_X509) continue;
     // A DER file may hold several. An editor may have added a line break.

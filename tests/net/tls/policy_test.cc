@@ -84,6 +84,14 @@ TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
   };
   EXPECT_EQ(parse_crls(own.certificate + pem("X509 CRL", list) + pem("CRL", list)).size(), 2U);
   EXPECT_TRUE(parse_crls(pem("X509 CRL", list) + pem("PKCS7", "other")).empty());
+  const std::string block = pem("X509 CRL", list);
+  const std::string body = block.substr(0, block.find("-----END")).substr(block.find('\n') + 1);
+  for (const std::string& bare :
+       {body, encode_base64(list) + "\r\n", encode_base64(block) + "\n"}) {
+    EXPECT_TRUE(parse_crls(block + bare).empty()) << bare;
+    EXPECT_TRUE(parse_crls(bare + block).empty()) << bare;
+  }
+  EXPECT_EQ(parse_crls("MIT office\n" + std::string(64, 'a') + "\n" + block).size(), 1U);
 }
 
 TEST_F(TlsPolicyTest, OnlyTheNamesOfTheCertificateItselfCount) {
