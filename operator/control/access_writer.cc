@@ -41,7 +41,7 @@ AccessWriter::RoleErrors apply_steps(const ReconcilerPorts& ports, const NodeTar
 
 AccessWriter::RoleErrors AccessWriter::write(const ReconcilerPorts& ports,
                                              const api::Cluster& cluster,
-                                             const KnownClients& clients,
+                                             const plan::ClientGrants& grants,
                                              const std::stop_token& stop) {
   const std::optional<NodeTargets> members = member_targets(ports.caches, cluster);
   if (!members) return cluster_error("the cluster has no client certificate yet");
@@ -52,7 +52,6 @@ AccessWriter::RoleErrors AccessWriter::write(const ReconcilerPorts& ports,
   auto newer = ports.nodes.read_policy(targets, policy_.settings().version());
   if (!newer) return cluster_error(newer.error().message);
   if (*newer) policy_ = auth::Policy().with(**std::move(newer));
-  const plan::ClientGrants grants{plan::grants_of(cluster, clients.all), clients.complete_for};
   std::vector<plan::AccessStep> steps = plan::plan_access(cluster, policy_, grants);
   RoleErrors errors;
   std::erase_if(steps, [&](const plan::AccessStep& step) {
@@ -63,14 +62,9 @@ AccessWriter::RoleErrors AccessWriter::write(const ReconcilerPorts& ports,
         errors.emplace(step.role, "the cluster is read-only, and has the users of its primary");
       return true;
     }
-    if (step.change.kind == auth::Change::Kind::disable && clients.revocation_pending) {
-      errors.emplace(step.role,
-                     "authentication stays on until the members have restarted with the "
-                     "revocation list");
-      return true;
-    }
-    if (step.withdraws || !cluster.spec.paused) return false;
-    errors.emplace(step.role, "the cluster is paused");
+    const bool paused = cluster.spec.paused && !step.withdraws;
+    if (!paused && step.blocked.empty()) return false;
+    errors.emplace(step.role, paused ? "the cluster is paused" : step.blocked);
     return true;
   });
   errors.merge(apply_steps(ports, targets, steps, stop));

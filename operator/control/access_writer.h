@@ -7,20 +7,11 @@
 #include <map>
 #include <stop_token>
 #include <string>
-#include <vector>
 
 #include "operator/control/reconciler.h"
 #include "operator/plan/access.h"
 
 namespace aspen::control {
-
-// The AspenClients that refer to a cluster.
-struct KnownClients {
-  std::vector<api::Client> all;
-  plan::NamespaceFilter complete_for;  // the namespaces whose AspenClients were listed
-  // The members accept a revoked certificate, which only authentication keeps from all keys.
-  bool revocation_pending = false;
-};
 
 class AccessWriter {
  public:
@@ -28,7 +19,7 @@ class AccessWriter {
   using RoleErrors = std::map<std::string, std::string>;
   // Precondition: plan::manages_access(cluster).
   [[nodiscard]] RoleErrors write(const ReconcilerPorts& ports, const api::Cluster& cluster,
-                                 const KnownClients& clients, const std::stop_token& stop);
+                                 const plan::ClientGrants& grants, const std::stop_token& stop);
 
  private:
   // As last read. A copy of the volumes has the id of its original, and a recovery changes the id.

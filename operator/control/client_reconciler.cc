@@ -59,17 +59,18 @@ class ClientReconciler::ClientPass {
     const bool current = record_.own_writes.shown(ports_.clock.now());
     const Store& store = ports_.caches.store(resources::aspen_clients);
     const bool listed = store.synced_scopes().size() == store.scope_count();
-    KnownClients clients = read_clients();
-    clients.revocation_pending = revocation_is_pending();
-    write_access(clients);
+    const KnownClients clients = read_clients();
+    if (current) {
+      read_secrets();
+      record_certificates();
+    }
+    write_access(clients, current);
     if (!current) return ReconcileResult::suspend(caches_follow);
-    read_secrets();
-    record_certificates();
     for (const api::Client& client : clients.all) {
       if (stop_.stop_requested() || !ports_.leads()) return {true, client_retry};
       reconcile_client(client);
     }
-    if (!authorities_.empty()) revoke_certificates(clients);
+    revoke_certificates(clients);
     const bool holds = hold_deletions();
     if (failed_) return {true, client_retry};
     if (holds) return {false, held_check};
@@ -94,18 +95,7 @@ class ClientReconciler::ClientPass {
     return clients;
   }
 
-  // A deletion counts before its revocation is saved.
-  [[nodiscard]] bool revocation_is_pending() {
-    if (!is_exposed(key_).value_or(true)) return false;
-    const Object crl = api_.seen(resources::secrets, plan::crl_secret_name(key_.name));
-    return !read_index({}, crl.get()).revoked().empty() ||
-           std::ranges::any_of(api_.all_seen(resources::aspen_clients), [this](const Object& each) {
-             return field(*each, {"metadata", "deletionTimestamp"}) != nullptr &&
-                    revocation_finalizers(*each).contains(key_);
-           });
-  }
-
-  void write_access(const KnownClients& clients) {
+  void write_access(const KnownClients& clients, bool index_is_current) {
     if (!cluster_ || !plan::manages_access(*cluster_)) return;
     if (cluster_->deleting || !cluster_->status.may_serve()) {
       access_errors_ = {{std::string(auth::root), "the cluster is unavailable"}};
@@ -113,7 +103,12 @@ class ClientReconciler::ClientPass {
       ports_.wake({WorkKind::cluster, key_}, Priority::routine);
       return;
     }
-    access_errors_ = record_.access.write(ports_, *cluster_, clients, stop_);
+    const plan::ClientGrants grants{
+        plan::grants_of(*cluster_, clients.all), clients.complete_for,
+        is_exposed(key_).value_or(true) &&
+            (!index_is_current ||
+             plan::has_limited_certificate(*cluster_, clients.all, record_.certificates.index))};
+    access_errors_ = record_.access.write(ports_, *cluster_, grants, stop_);
     failed_ = !access_errors_.empty();
     const std::string error = failed_ ? access_errors_.begin()->second : "";
     if (!record_.errors.is_new(cluster_->uid, error)) return;
@@ -155,7 +150,6 @@ class ClientReconciler::ClientPass {
   // The Secrets also show certificates of release 0.5.0, and those of a pass that was cut short.
   // Recording needs no CA, and includes deleted clients: what is not recorded is never revoked.
   void record_certificates() {
-    if (authorities_.empty()) return;
     plan::CertificateIndex& index = record_.certificates.index;
     const Store& secrets = ports_.caches.store(resources::client_secrets);
     for (const Object& object : ports_.caches.store(resources::aspen_clients).of_cluster(key_)) {
@@ -225,23 +219,23 @@ class ClientReconciler::ClientPass {
     return holds;
   }
 
-  // The CA that the client may use. The error is the message for its status.
-  [[nodiscard]] tl::expected<SecretContent, std::string> authority_for(
-      const api::Client& client) const {
+  // Why nothing can be planned for the client, for its status; empty: it can.
+  [[nodiscard]] std::string refusal_of(const api::Client& client) const {
     const std::string who = "AspenCluster " + to_string(key_);
     // A namespace without permission must not learn whether the cluster exists.
     if (!cluster_ || !plan::is_open_to(*cluster_, client.space)) {
-      return tl::unexpected(
-          client.space == client.cluster_space
-              ? "there is no " + who
-              : who + " does not exist, or its spec.clientNamespaces does not list " +
-                    client.space);
+      return client.space == client.cluster_space
+                 ? "there is no " + who
+                 : who + " does not exist, or its spec.clientNamespaces does not list " +
+                       client.space;
     }
-    if (cluster_->spec.tls == api::TlsMode::disabled) {
-      return tl::unexpected(who + " has TLS disabled: its clients need no credentials");
-    }
-    if (!ca_) return tl::unexpected(who + " has no CA yet");
-    return *ca_;
+    if (cluster_->spec.tls == api::TlsMode::disabled)
+      return who + " has TLS disabled: its clients need no credentials";
+    return authorities_.empty() ? lacks_ca() : "";
+  }
+
+  [[nodiscard]] std::string lacks_ca() const {
+    return "AspenCluster " + to_string(key_) + " has no CA yet";
   }
 
   // Deletes the Secret if the cluster refuses the namespace. Returns why it stays, if it should
@@ -311,18 +305,10 @@ class ClientReconciler::ClientPass {
 
   api::Client::Status status_of(ClusterApi& api, const api::Client& client) {
     const Object present = api.seen(resources::client_secrets, client.secret);
-    const auto authority = authority_for(client);
-    if (!authority) {
-      const std::string why = authority.error() + (present ? revoke(api, client, *present) : "");
+    if (std::string why = refusal_of(client); !why.empty()) {
+      if (present) why += revoke(api, client, *present);
       if (cluster_ && !plan::is_open_to(*cluster_, client.space)) return {false, why};
-      // What 0.5.0 gave it is recorded now, while the certificate can still be verified.
-      if (cluster_ && client.status.access == api::Client::Access::unrecorded &&
-          certificate_in(present.get(), client)) {
-        const auto status =
-            plan::plan_credential(*cluster_, client, facts_of(client, present.get())).status;
-        return {false, why, 0, status.access, status.legacy_access_to};
-      }
-      // The records of its access outlast the absence of the cluster or of its CA.
+      // The records of its access outlast the absence of the cluster or of its Secrets.
       return {false, why, 0, client.status.access, client.status.legacy_access_to};
     }
     auto [wanted, status, revoked] =
@@ -332,12 +318,12 @@ class ClientReconciler::ClientPass {
     if (!wanted) return status;
     if (const auto leaf = certificate_in(present.get(), client))
       record_.certificates.index.grant(client, issued_from(*leaf));
-    const auto issued = issue(api, client, *authority, present.get());
+    const auto issued = ca_ ? issue(api, client, *ca_, present.get()) : tl::unexpected(lacks_ca());
     if (issued) {
       status.not_after = *issued;
       return status;
     }
-    failed_ = true;
+    failed_ = failed_ || ca_.has_value();
     return {false, issued.error(), 0, present ? status.access : api::Client::Access::none,
             status.legacy_access_to};
   }

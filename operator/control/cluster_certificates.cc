@@ -88,17 +88,14 @@ StepResult<> ClusterCertificates::write_crl() {
   const std::string name = plan::crl_secret_name(cluster_.name);
   const auto present = ports_.children.find(resources::secrets, name);
   if (!present) return tl::unexpected<Obstacle>(present.error());
-  if (!ca && *present != nullptr) return {};
-  // Without the CA the Secret gets no list, but the index of certificates needs it to exist.
-  const auto made = ca ? SecretMaker(ports_.authority, now_).make_crl(*ca, present->get())
-                       : Result<std::optional<Json>>(std::optional(Json::object()));
-  if (!made) return Obstacle::failed("Secret " + name + ": " + made.error().what);
-  if (!*made) return {};
+  const std::optional<Json> list = SecretMaker(ports_.authority, now_).make_crl(ca, present->get());
+  // The index of certificates needs the Secret, also without a list.
+  if (!list && *present != nullptr) return {};
   Json secret = {{"apiVersion", "v1"},
                  {"kind", "Secret"},
                  {"metadata", plan::data_metadata(cluster_, name)},
                  {"type", "Opaque"}};
-  secret.merge_patch(**made);
+  if (list) secret.merge_patch(*list);
   const StepResult<> written = write(std::move(secret), *present);
   // No pod may be restarted while there is no list to mount.
   const bool refused = !written && written.error().kind == Obstacle::Kind::refused;

@@ -44,15 +44,11 @@ void IndexWriter::save(ClusterApi& api, SecretMaker& maker, const Secrets& secre
   const Json with_index = {{"data", {{certificate_index_key, text}}}};
   error_.clear();
   if (secrets.crl != nullptr) {
-    Json changes = with_index;
-    if (secrets.ca != nullptr) {
-      Json crl = *secrets.crl;
-      crl.merge_patch(with_index);
-      // A CA that cannot sign makes the cluster Degraded, and the list follows once it can.
-      const auto list = maker.make_crl(read_secret(*secrets.ca).value(), &crl);
-      if (list && *list) changes = **list;
-      changes["data"][certificate_index_key] = text;
-    }
+    Json crl = *secrets.crl;
+    crl.merge_patch(with_index);
+    const auto ca = secrets.ca != nullptr ? read_secret(*secrets.ca) : std::nullopt;
+    Json changes = maker.make_crl(ca, &crl).value_or(Json::object());
+    changes["data"][certificate_index_key] = text;
     error_ = update_secret(api, *secrets.crl, std::move(changes));
   }
   if (secrets.ca != nullptr) {

@@ -1,7 +1,6 @@
 // Saves the index of the AspenClients' certificates, and with it the members' revocation list. The
 // index is in the list's Secret, and a copy in the CA's. Both outlive the resource, so revocations
-// are recorded also while the cluster is absent, hibernated or paused. While the CA is missing,
-// only signing the list waits.
+// take effect also while the cluster is absent, hibernated or paused, or its CA is missing.
 //
 // Invariant: losing one Secret's index readmits nobody. Each is rebuilt from the other.
 //
@@ -11,12 +10,18 @@
 #include <string>
 #include <vector>
 
-#include "operator/control/access_writer.h"
 #include "operator/control/cluster_api.h"
+#include "operator/control/reconciler.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/certificate_index.h"
 
 namespace aspen::control {
+
+// The AspenClients that refer to a cluster.
+struct KnownClients {
+  std::vector<api::Client> all;
+  plan::NamespaceFilter complete_for;  // the namespaces whose AspenClients were listed
+};
 
 class IndexWriter {
  public:

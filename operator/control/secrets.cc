@@ -260,20 +260,23 @@ Result<std::optional<Json>> SecretMaker::make_leaf(const api::Cluster& cluster, 
   return secret_of(cluster, kind, **pair, for_clients(ca.authorities));
 }
 
-Result<std::optional<Json>> SecretMaker::make_crl(const SecretContent& ca, const Json* present) {
+std::optional<Json> SecretMaker::make_crl(const std::optional<SecretContent>& ca,
+                                          const Json* present) {
   // A signature differs each time, so a checksum shows whether the list has these entries.
   constexpr const char* annotation = "aspen.io/checksum";
-  const RevokedSerials revoked = read_index(ca, present).revoked();
+  const RevokedSerials revoked = read_index(ca.value_or(SecretContent()), present).revoked();
   const auto checksum_of = [entries = to_text(Json(revoked))](const std::string& list) {
     return to_hex(checksum64(entries + list));
   };
-  if (present != nullptr && text_field(*present, {"metadata", "annotations", annotation}) ==
-                                checksum_of(data_of(*present, plan::crl_key)))
-    return std::optional<Json>();
-  const Result<std::string> list = authority_.revoke(ca.pair, revoked, now_);
-  if (!list) return tl::unexpected<Error>(list.error());
-  return Json{{"metadata", {{"annotations", {{annotation, checksum_of(*list)}}}}},
-              {"data", {{plan::crl_key, encode_base64(*list)}}}};
+  const std::string old = present == nullptr ? "" : data_of(*present, plan::crl_key);
+  // Both copies of the index may be lost. Members keep their list while they get no other.
+  if (!ca && old.empty() && revoked.empty()) return std::nullopt;
+  if (present != nullptr &&
+      text_field(*present, {"metadata", "annotations", annotation}) == checksum_of(old))
+    return std::nullopt;
+  const std::string list = authority_.revoke(revoked, now_);
+  return Json{{"metadata", {{"annotations", {{annotation, checksum_of(list)}}}}},
+              {"data", {{plan::crl_key, encode_base64(list)}}}};
 }
 
 Result<std::optional<Json>> SecretMaker::make_client(const api::Client& client,

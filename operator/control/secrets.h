@@ -91,7 +91,8 @@ class SecretMaker {
   [[nodiscard]] Result<std::optional<Json>> make_leaf(const api::Cluster& cluster, SecretKind kind,
                                                       const SecretContent& ca, const Json* present);
   // The revocation list of read_index(), as a patch for its Secret; nothing while that has it.
-  [[nodiscard]] Result<std::optional<Json>> make_crl(const SecretContent& ca, const Json* present);
+  [[nodiscard]] std::optional<Json> make_crl(const std::optional<SecretContent>& ca,
+                                             const Json* present);
   // What an AspenClient gets. `present`: its own, or null.
   [[nodiscard]] Result<std::optional<Json>> make_client(const api::Client& client,
                                                         const api::Cluster& cluster,

@@ -295,7 +295,11 @@ std::vector<AccessStep> plan_access(const api::Cluster& cluster, const auth::Pol
   planner.withdraw(wanted);
   if (!cluster.spec.auth) return planner.steps;
   if (!enables) {
-    planner.steps.push_back({{AuthChange::disable}, root});
+    AccessStep& step = planner.steps.emplace_back(auth::Change{AuthChange::disable}, root);
+    if (grants.admits_limited_certificate) {
+      step.blocked =
+          "authentication stays on until the members have restarted with the revocation list";
+    }
     return planner.steps;
   }
   // The operator has a user, too: members learn --root-common-name only when they restart.

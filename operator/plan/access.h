@@ -37,12 +37,15 @@ struct AccessStep {
   std::string role;
   bool withdraws = false;  // it only takes rights away, so it is always safe
   std::string needs{};     // the `role` of other earlier steps that it depends on
+  std::string blocked{};   // why it must not be taken yet; empty: it may
 };
 
 using NamespaceFilter = std::function<bool(const std::string& space)>;
 struct ClientGrants {
   std::vector<ClientGrant> all;
   NamespaceFilter complete_for;  // the roles of other namespaces are left alone
+  // A member reads no revocation list, and has_limited_certificate().
+  bool admits_limited_certificate = false;
 };
 
 // Whether AspenClients of the namespace may use the cluster.

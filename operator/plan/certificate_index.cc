@@ -1,6 +1,7 @@
 #include "operator/plan/certificate_index.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -15,6 +16,10 @@ constexpr std::int64_t kept_after_expiry_seconds = 86'400;
 
 std::string holder_of(const api::Client& client) {
   return client.space + "/" + client.uid;
+}
+
+std::set<std::string> holders_of(const std::vector<api::Client>& clients) {
+  return clients | std::views::transform(holder_of) | std::ranges::to<std::set>();
 }
 
 const char* section_of(bool revoked) {
@@ -68,8 +73,7 @@ std::size_t CertificateIndex::update(const std::vector<api::Client>& allowed,
   std::erase_if(entries_, [now](const auto& each) {
     return each.second.not_after < now - kept_after_expiry_seconds;
   });
-  std::set<std::string> holders;
-  for (const api::Client& client : allowed) holders.insert(holder_of(client));
+  const std::set<std::string> holders = holders_of(allowed);
   std::vector<std::pair<std::int64_t, std::string>> by_expiry;
   for (auto& [serial, entry] : entries_) {
     const std::string space = entry.holder.substr(0, entry.holder.find('/'));
@@ -86,6 +90,12 @@ std::size_t CertificateIndex::update(const std::vector<api::Client>& allowed,
 bool CertificateIndex::has_certificate(const api::Client& client) const {
   return std::ranges::any_of(entries_, [holder = holder_of(client)](const auto& each) {
     return each.second.holder == holder;
+  });
+}
+
+bool CertificateIndex::only_valid_for(const std::vector<api::Client>& clients) const {
+  return std::ranges::all_of(entries_, [holders = holders_of(clients)](const auto& each) {
+    return !each.second.revoked && holders.contains(each.second.holder);
   });
 }
 

@@ -12,9 +12,10 @@ namespace {
 using ClientAccess = api::Client::Access;
 
 // "*" is no consent: it includes namespaces that the owner has never heard of.
-bool owner_consents(const api::Cluster& cluster, const api::Client& client) {
-  return client.space == cluster.space ||
-         std::ranges::count(cluster.spec.client_namespaces, client.space) > 0;
+bool grants_full_access(const api::Cluster& cluster, const api::Client& client) {
+  return client.full_access &&
+         (client.space == cluster.space ||
+          std::ranges::contains(cluster.spec.client_namespaces, client.space));
 }
 
 // Safety: tenants cannot write a status, and the record names the cluster because they can change
@@ -54,7 +55,7 @@ CredentialPlan plan_limited(const api::Cluster& cluster, const api::Client& clie
   ASPEN_ASSERT(managed || enforced);
   CredentialPlan plan;
   plan.issue = applied || (enforced && facts.has_secret) ||
-               (!managed && client.full_access && owner_consents(cluster, client));
+               (!managed && grants_full_access(cluster, client));
   if (!managed) {
     plan.status.message =
         "the cluster enforces authentication but has no spec.auth, so the operator grants no "
@@ -76,7 +77,7 @@ CredentialPlan plan_unlimited(const api::Cluster& cluster, const api::Client& cl
   ASPEN_ASSERT(!cluster.spec.auth || !cluster.spec.auth->enabled);
   CredentialPlan plan;
   api::Client::Status& status = plan.status;
-  const bool granted = client.full_access && owner_consents(cluster, client);
+  const bool granted = grants_full_access(cluster, client);
   // From then on the field decides, so that removing it revokes the access.
   if (!granted) status.legacy_access_to = legacy_record(cluster, client, facts);
   plan.issue = granted || !status.legacy_access_to.empty();
@@ -117,6 +118,16 @@ CredentialPlan plan_credential(const api::Cluster& cluster, const api::Client& c
   ASPEN_ASSERT(is_open_to(cluster, client.space));
   return limits_certificates(cluster) ? plan_limited(cluster, client, facts)
                                       : plan_unlimited(cluster, client, facts);
+}
+
+bool has_limited_certificate(const api::Cluster& cluster, std::vector<api::Client> clients,
+                             const CertificateIndex& index) {
+  std::erase_if(clients, [&cluster](const api::Client& client) {
+    const bool entitled =
+        grants_full_access(cluster, client) || !legacy_record(cluster, client, {}).empty();
+    return !entitled || !is_open_to(cluster, client.space);
+  });
+  return !index.only_valid_for(clients);
 }
 
 bool limits_certificates(const api::Cluster& cluster) {

@@ -5,9 +5,11 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "operator/api/aspen_cluster.h"
 #include "operator/api/client.h"
+#include "operator/plan/certificate_index.h"
 
 namespace aspen::plan {
 
@@ -28,6 +30,12 @@ struct CredentialPlan {
 // Precondition: the cluster is open to the client's namespace.
 [[nodiscard]] CredentialPlan plan_credential(const api::Cluster& cluster, const api::Client& client,
                                              const CredentialFacts& facts);
+
+// Whether a certificate must be refused once authentication is off: it is revoked, or its holder is
+// gone or not entitled to full access. `clients` has none that is being deleted.
+[[nodiscard]] bool has_limited_certificate(const api::Cluster& cluster,
+                                           std::vector<api::Client> clients,
+                                           const CertificateIndex& index);
 
 // Whether the members enforce authentication, or are to.
 [[nodiscard]] bool limits_certificates(const api::Cluster& cluster);

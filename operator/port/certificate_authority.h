@@ -66,12 +66,10 @@ class CertificateAuthority {
   // `authority` is no CA or its key is another one's).
   [[nodiscard]] virtual Result<KeyPair> issue(const KeyPair& authority,
                                               const CertificateRequest& request) = 0;
-  // One revocation list for `authority`, and one for each other issuer in `revoked`. `authority`
-  // signs them all, since the key of a former CA is gone and nodes check no signature of a list.
-  // Malformed entries are left out. Possible errors: invalid_argument (`authority` cannot sign).
-  [[nodiscard]] virtual Result<std::string> revoke(const KeyPair& authority,
-                                                   const RevokedSerials& revoked,
-                                                   std::int64_t at) = 0;
+  // One revocation list for each issuer in `revoked`, or else an empty one. Malformed entries are
+  // left out. A key that is not kept signs them: nodes check no signature of a list, and a
+  // revocation must not depend on a CA's key, which may be missing.
+  [[nodiscard]] virtual std::string revoke(const RevokedSerials& revoked, std::int64_t at) = 0;
   // The first certificate of `pem`. Possible errors: corrupt.
   [[nodiscard]] virtual Result<CertificateFacts> inspect(const std::string& pem) = 0;
   // Whether `key` belongs to the first certificate of `pem`, and one of the bundle `authorities`

@@ -34,9 +34,8 @@ class RememberingAuthority final : public CertificateAuthority {
                                       const CertificateRequest& request) override {
     return asked_.issue(authority, request);
   }
-  [[nodiscard]] Result<std::string> revoke(const KeyPair& authority, const RevokedSerials& revoked,
-                                           std::int64_t at) override {
-    return asked_.revoke(authority, revoked, at);
+  [[nodiscard]] std::string revoke(const RevokedSerials& revoked, std::int64_t at) override {
+    return asked_.revoke(revoked, at);
   }
   [[nodiscard]] Result<AdoptedAuthority> adopt(const KeyPair& issued, const std::string& above,
                                                const CertificateRequest& leaf,

@@ -331,20 +331,21 @@ Result<KeyPair> X509Authority::issue(const KeyPair& authority, const Certificate
   return pem_of(leaf.get(), key.get());
 }
 
-Result<std::string> X509Authority::revoke(const KeyPair& authority, const RevokedSerials& revoked,
-                                          std::int64_t at) {
-  const std::optional<Issuer> issuer = parse_issuer(authority);
-  if (!issuer) return refuse("revocation list: the issuer is not a CA, or the key is another's");
-  RevokedSerials lists = revoked;
-  lists.try_emplace(encode_name(::X509_get_subject_name(issuer->certificate.get())));
+std::string X509Authority::revoke(const RevokedSerials& revoked, std::int64_t at) {
+  const KeyPtr key = make_key();
   const BioPtr text(::BIO_new(::BIO_s_mem()));
   ASPEN_ASSERT(text != nullptr);
-  for (const auto& [name, serials] : lists) {
-    const net::tls::CrlPtr list = make_crl(name, serials, at, std::max(at, issuer->end));
-    if (list == nullptr) continue;
-    if (::X509_CRL_sign(list.get(), issuer->key.get(), digest_for(issuer->key.get())) <= 0)
-      return refuse("revocation list: the CA's key cannot sign");
+  const auto append = [&](const std::string& issuer, const std::vector<std::string>& serials) {
+    const net::tls::CrlPtr list = make_crl(issuer, serials, at, at + twin_seconds);
+    if (list == nullptr) return;
+    ASPEN_ASSERT(::X509_CRL_sign(list.get(), key.get(), ::EVP_sha256()) > 0);
     ASPEN_ASSERT(::PEM_write_bio_X509_CRL(text.get(), list.get()) == 1);
+  };
+  for (const auto& [issuer, serials] : revoked) append(issuer, serials);
+  // A node refuses a file without a list.
+  if (BIO_pending(text.get()) == 0) {
+    const CertificatePtr named = begin_certificate("aspen-operator", {at, at + 1}, key.get());
+    append(encode_name(::X509_get_subject_name(named.get())), {});
   }
   return net::tls::text_of(text.get());
 }

@@ -22,8 +22,7 @@ class X509Authority final : public CertificateAuthority {
   // leaf begins.
   [[nodiscard]] Result<KeyPair> issue(const KeyPair& authority,
                                       const CertificateRequest& request) override;
-  [[nodiscard]] Result<std::string> revoke(const KeyPair& authority, const RevokedSerials& revoked,
-                                           std::int64_t at) override;
+  [[nodiscard]] std::string revoke(const RevokedSerials& revoked, std::int64_t at) override;
   [[nodiscard]] Result<CertificateFacts> inspect(const std::string& pem) override;
   [[nodiscard]] bool fits(const std::string& pem, const std::string& key,
                           const std::string& authorities) override;

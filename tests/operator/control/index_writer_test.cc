@@ -314,11 +314,49 @@ TEST_F(RevocationTest, AuthenticationStaysOnWhileAMemberAcceptsARevokedCertifica
   EXPECT_FALSE(is_held("shop") || world_.nodes.policy.enabled());
 }
 
+TEST_F(RevocationTest, AuthenticationStaysOnWhileAMemberAcceptsALimitedCertificate) {
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}, {"auth", {{"enabled", true}}}});
+  ask("green", "shop", {{"clusterNamespace", "blue"}});
+  mount("config");
+  ASSERT_TRUE(is_held("shop") && world_.nodes.policy.enabled());
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}, {"auth", {{"enabled", false}}}});
+  EXPECT_TRUE(is_held("shop") && world_.nodes.policy.enabled());
+  EXPECT_TRUE(is_revoked(serial_of("green", "shop"))) << "which restarts the pods";
+  mount("crl");
+  EXPECT_FALSE(is_held("shop") || world_.nodes.policy.enabled());
+}
+
 TEST_F(RevocationTest, AnInheritedAccessIsRecordedWithoutTheCa) {
   report_no_authentication();
   inherit("shop");
   world_.kube.erase(resources::secrets, {"blue", "c-ca"});
   EXPECT_EQ(look_at("blue", "shop").legacy_access_to, "blue/c");
+}
+
+TEST_F(RevocationTest, ARevocationNeedsNoCa) {
+  report_no_authentication();
+  for (const char* name : {"deleted", "demoted", "kept"}) ask_full("blue", name);
+  reconcile();
+  const std::string deleted = serial_of("blue", "deleted");
+  world_.ask_for(1, {{"paused", true}});
+  world_.kube.erase(resources::secrets, {"blue", "c-ca"});
+  delete_client("blue", "deleted");
+  edit_client("blue", "demoted", R"({"spec": {"fullAccess": null}})");
+  reconcile_after_restart();
+  EXPECT_TRUE(members_refuse(deleted));
+  EXPECT_TRUE(members_refuse(serial_of("blue", "demoted")));
+  EXPECT_FALSE(members_refuse(serial_of("blue", "kept")));
+  EXPECT_TRUE(secret("blue", "c-ca").is_null());
+}
+
+TEST_F(RevocationTest, MembersKeepTheirListWhenBothIndexesAreLost) {
+  world_.ask_for(1, {{"paused", true}});
+  for (const char* name : {"c-ca", "c-crl"}) world_.kube.erase(resources::secrets, {"blue", name});
+  world_.begin_anew();
+  static_cast<void>(world_.pass());
+  reconcile_after_restart();
+  ASSERT_FALSE(secret("blue", "c-crl").is_null());
+  EXPECT_EQ(text_field(secret("blue", "c-crl"), {"data", "crl.pem"}), "");
 }
 
 TEST_F(RevocationTest, OnlyAMemberHoldsAClient) {
@@ -331,7 +369,7 @@ TEST_F(RevocationTest, OnlyAMemberHoldsAClient) {
   EXPECT_FALSE(is_held("shop"));
 }
 
-TEST_F(RevocationTest, AClientThatIsFirstSeenWithoutTheCaIsRevokedOnceThatIsBack) {
+TEST_F(RevocationTest, AClientThatIsFirstSeenWithoutTheCaStaysRevokedOnceThatIsBack) {
   world_.ask_for(1, {{"clientNamespaces", {"green"}}});
   ask_full("green", "shop");
   reconcile();

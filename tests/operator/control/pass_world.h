@@ -89,7 +89,7 @@ class TextAuthority final : public CertificateAuthority {
                             {"issuer", authority.key}}),
                    key};
   }
-  Result<std::string> revoke(const KeyPair&, const RevokedSerials& revoked, std::int64_t) override {
+  std::string revoke(const RevokedSerials& revoked, std::int64_t) override {
     return line_of(revoked);
   }
   Result<CertificateFacts> inspect(const std::string& pem) override {

@@ -1,6 +1,7 @@
-// Random sequences of applying and deleting a cluster and its clients, all with default fields. The
-// volumes and the CA outlive the cluster, the volumes may be deleted then, and every certificate is
-// copied and kept. Members of 0.5.0 read no revocation list, and know a client only by its name.
+// Random sequences of applying and deleting a cluster and its clients, which never ask for full
+// access. The volumes and the CA outlive the cluster, the volumes may be deleted then, and every
+// certificate is copied and kept. Pods of 0.5.0 read no revocation list until they restart, and
+// know a client only by its name.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -29,7 +30,8 @@ enum class AccessBug : std::uint8_t {
   withdraws_only_with_auth,
   reuses_any_ca,
   reuses_ca_with_auth,
-  revokes_nothing
+  revokes_nothing,
+  disables_auth_at_once
 };
 
 class AccessWorld {
@@ -56,6 +58,8 @@ class AccessWorld {
  private:
   void act() {
     const std::uint64_t choice = random_.below(10);
+    // The first revocation starts a rolling restart, which may take any time.
+    if (!index_.revoked().empty() && random_.chance(1, 20)) reads_list_ = true;
     if (choice < 2) return apply_cluster();
     if (choice < 3) return delete_cluster();
     if (choice < 6) return apply_client();
@@ -119,6 +123,7 @@ class AccessWorld {
     if (random_.chance(1, 2)) return;
     const char* const prefix = random_.chance(1, 2) ? "" : "/{namespace}/";
     cluster_->spec.auth = api::AuthSpec{.allow = {{{"*"}, {prefix, true, random_.chance(3, 4)}}}};
+    cluster_->spec.auth->enabled = random_.chance(3, 4);
   }
 
   api::Client any_client() {
@@ -151,9 +156,11 @@ class AccessWorld {
     std::vector<api::Client> all;
     all.reserve(clients_.size());
     for (const auto& [user, client] : clients_) all.push_back(client);
-    const ClientGrants grants{grants_of(*cluster_, all), [](const std::string&) { return true; }};
+    const ClientGrants grants{grants_of(*cluster_, all), [](const std::string&) { return true; },
+                              !reads_list_ && has_limited_certificate(*cluster_, all, index_)};
     for (const AccessStep& step : plan_access(*cluster_, policy_, grants)) {
       if (interrupted && random_.chance(1, 4)) return false;
+      if (!step.blocked.empty() && bug_ != AccessBug::disables_auth_at_once) return false;
       policy_ = policy_.with(policy_.plan(step.change).value());
     }
     return true;
@@ -161,6 +168,7 @@ class AccessWorld {
 
   void reconcile(bool interrupted) {
     const char* const unapplied = write_roles(interrupted) ? "" : "interrupted";
+    std::set<std::string> not_entitled;
     for (auto& [user, client] : clients_) {
       if (!is_open_to(*cluster_, client.space)) continue;
       const bool held = secrets_.contains(user);
@@ -169,18 +177,20 @@ class AccessWorld {
       const bool by_bug = bug_ == AccessBug::issues_without_auth && !cluster_->spec.auth &&
                           (client.access.empty() || held);
       EXPECT_FALSE(plan.issue && plan.revoke);
+      if (plan.revoke && !by_bug) not_entitled.insert(user);
       if (!plan.issue && !by_bug) continue;
       secrets_.insert(user);
       certificates_[client.uid] = user;
       index_.grant(client, {client.uid, "ca", 1});
     }
-    revoke();
+    revoke(not_entitled);
   }
 
   // It needs no cluster.
-  void revoke() {
+  void revoke(const std::set<std::string>& not_entitled = {}) {
     std::vector<api::Client> allowed;
     for (const auto& [user, client] : clients_) {
+      if (not_entitled.contains(user)) continue;
       if (!cluster_ || is_open_to(*cluster_, client.space)) allowed.push_back(client);
     }
     EXPECT_EQ(index_.update(
@@ -232,7 +242,7 @@ class AccessWorld {
   std::optional<api::Cluster> cluster_;
   bool has_volumes_ = false;
   bool ca_limits_ = false;
-  const bool reads_list_ = random_.chance(1, 2);
+  bool reads_list_ = random_.chance(1, 2);
   std::string early_;  // a violation before the roles were reconciled
   std::uint64_t uids_ = 0;
   CertificateIndex index_;
@@ -259,9 +269,9 @@ TEST(ClientAccess, NeverExceedsTheRequestNorOutlivesTheClient) {
 }
 
 TEST(ClientAccess, TheInvariantCatchesEachKnownBug) {
-  for (const auto bug :
-       {AccessBug::issues_without_auth, AccessBug::withdraws_only_with_auth,
-        AccessBug::reuses_any_ca, AccessBug::reuses_ca_with_auth, AccessBug::revokes_nothing}) {
+  for (const auto bug : {AccessBug::issues_without_auth, AccessBug::withdraws_only_with_auth,
+                         AccessBug::reuses_any_ca, AccessBug::reuses_ca_with_auth,
+                         AccessBug::revokes_nothing, AccessBug::disables_auth_at_once}) {
     std::string found;
     std::uint64_t seed = 0;
     while (seed < 500 && found.find("was deleted") == std::string::npos)

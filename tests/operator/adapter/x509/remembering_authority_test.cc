@@ -18,9 +18,8 @@ class Counted final : public CertificateAuthority {
                                  std::int64_t not_after) override {
     return real_.make_authority(name, not_before, not_after);
   }
-  Result<std::string> revoke(const KeyPair& authority, const RevokedSerials& revoked,
-                             std::int64_t at) override {
-    return real_.revoke(authority, revoked, at);
+  std::string revoke(const RevokedSerials& revoked, std::int64_t at) override {
+    return real_.revoke(revoked, at);
   }
   Result<KeyPair> issue(const KeyPair& authority, const CertificateRequest& request) override {
     return real_.issue(authority, request);

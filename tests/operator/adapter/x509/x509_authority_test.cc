@@ -64,7 +64,7 @@ TEST_F(Authority, RevokesItsOwnCertificatesAndThoseOfAFormerCa) {
   RevokedSerials revoked{{"not a name", {"01"}}};
   for (const std::string& pem : {own, old})
     revoked[x509.inspect(pem)->issuer] = {"", "xyz", x509.inspect(pem)->serial};
-  const auto lists = net::tls::parse_crls(x509.revoke(ca, revoked, now).value());
+  const auto lists = net::tls::parse_crls(x509.revoke(revoked, now));
   const auto is_listed = [&lists](const std::string& pem) {
     const net::tls::Chain chain = net::tls::parse_chain(pem);
     return std::ranges::any_of(lists, [&chain](const net::tls::CrlPtr& list) {
@@ -73,14 +73,14 @@ TEST_F(Authority, RevokesItsOwnCertificatesAndThoseOfAFormerCa) {
   };
   EXPECT_TRUE(is_listed(own) && is_listed(old));
   EXPECT_FALSE(is_listed(valid));
-  EXPECT_EQ(net::tls::parse_crls(x509.revoke(ca, {}, now).value()).size(), 1U);
-  EXPECT_FALSE(x509.revoke({ca.certificate, former.key}, {}, now).has_value());
+  EXPECT_EQ(net::tls::parse_crls(x509.revoke({}, now)).size(), 1U);
+  EXPECT_EQ(net::tls::parse_crls(x509.revoke({{"not a name", {"01"}}}, now)).size(), 1U);
 }
 
 TEST_F(Authority, TheLongestRevocationListFitsTheLimitOfANode) {
   const CertificateFacts leaf = x509.inspect(x509.issue(ca, client())->certificate).value();
   const RevokedSerials revoked{{leaf.issuer, std::vector(plan::revoked_max, leaf.serial)}};
-  EXPECT_LT(x509.revoke(ca, revoked, now).value().size(), limits::certificate_file_bytes_max);
+  EXPECT_LT(x509.revoke(revoked, now).size(), limits::certificate_file_bytes_max);
 }
 
 TEST_F(Authority, IssuesWhatWasAskedFor) {
