@@ -70,16 +70,20 @@ Result<std::vector<Block>> blocks_of(std::string_view content) {
   return blocks;
 }
 
-// Text between blocks is a comment. A line that begins like a DER sequence or like a BEGIN mark in
-// base64 is not: it is a list that lost its marks, or that was copied from a Kubernetes Secret.
+// Text between blocks is a comment. A full line of base64 that is no hex digest is not: it is a
+// list that lost its marks, or that was copied from a Kubernetes Secret.
 bool has_bare_base64(std::string_view text) {
-  constexpr std::size_t line_bytes_min = 64;
+  constexpr std::size_t line_bytes_min = 60;
+  constexpr std::string_view alphabet =
+      "0123456789abcdefABCDEFghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ+/=";
+  constexpr std::string_view hex_digits = alphabet.substr(0, 22);
   bool in_block = false;
   for (const auto each : std::views::split(text, '\n')) {
-    const std::string_view line = trimmed(std::string_view(each));
+    const std::string_view line = trimmed(std::string_view(each), " \t\r\xef\xbb\xbf");
     in_block = line.contains(begin_mark) || (in_block && !line.contains(end_mark));
-    const bool encoded = line.starts_with("MI") || line.starts_with("LS0tLS1");
-    if (!in_block && encoded && line.size() >= line_bytes_min && !line.contains(' ')) return true;
+    const bool encoded = line.find_first_not_of(alphabet) == line.npos &&
+                         line.find_first_not_of(hex_digits) != line.npos;
+    if (!in_block && encoded && line.size() >= line_bytes_min) return true;
   }
   return false;
 }

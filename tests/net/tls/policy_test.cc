@@ -87,7 +87,8 @@ TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
   const std::string block = pem("X509 CRL", list);
   const std::string body = block.substr(0, block.find("-----END")).substr(block.find('\n') + 1);
   for (const std::string& bare :
-       {body, encode_base64(list) + "\r\n", encode_base64(block) + "\n"}) {
+       {body, "\xef\xbb\xbf" + encode_base64(list) + "\r\n", body.substr(0, 60) + "\n",
+        encode_base64("Issuer: x\n" + block) + "\n"}) {
     EXPECT_TRUE(parse_crls(block + bare).empty()) << bare;
     EXPECT_TRUE(parse_crls(bare + block).empty()) << bare;
   }
