@@ -64,7 +64,7 @@ class ClientReconciler::ClientPass {
       read_secrets();
       record_certificates();
     }
-    write_access(clients, current);
+    write_access(clients);
     if (!current) return ReconcileResult::suspend(caches_follow);
     for (const api::Client& client : clients.all) {
       if (stop_.stop_requested() || !ports_.leads()) return {true, client_retry};
@@ -95,7 +95,7 @@ class ClientReconciler::ClientPass {
     return clients;
   }
 
-  void write_access(const KnownClients& clients, bool index_is_current) {
+  void write_access(const KnownClients& clients) {
     if (!cluster_ || !plan::manages_access(*cluster_)) return;
     if (cluster_->deleting || !cluster_->status.may_serve()) {
       access_errors_ = {{std::string(auth::root), "the cluster is unavailable"}};
@@ -103,11 +103,12 @@ class ClientReconciler::ClientPass {
       ports_.wake({WorkKind::cluster, key_}, Priority::routine);
       return;
     }
+    const std::string revocations =
+        plan::revocations_before_auth_off(*cluster_, clients.all, record_.certificates.index);
     const plan::ClientGrants grants{
         plan::grants_of(*cluster_, clients.all), clients.complete_for,
-        is_exposed(key_).value_or(true) &&
-            (!index_is_current ||
-             plan::has_limited_certificate(*cluster_, clients.all, record_.certificates.index))};
+        !revocations.empty() &&
+            !members_started_with(api_, plan::restart_mark(*cluster_, revocations))};
     access_errors_ = record_.access.write(ports_, *cluster_, grants, stop_);
     failed_ = !access_errors_.empty();
     const std::string error = failed_ ? access_errors_.begin()->second : "";
@@ -298,7 +299,8 @@ class ClientReconciler::ClientPass {
     if (error != access_errors_.end()) facts.unapplied = error->second;
     facts.has_secret = is_usable_by(secret, client);
     const auto leaf = certificate_in(secret, client);
-    facts.signed_by_cluster = leaf && !record_.certificates.index.is_revoked(leaf->serial);
+    facts.revoked = leaf && record_.certificates.index.is_revoked(leaf->serial);
+    facts.signed_by_cluster = leaf && !facts.revoked;
     facts.index_is_full = record_.certificates.index.size() >= plan::full_access_certificates_max;
     return facts;
   }

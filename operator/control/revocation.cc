@@ -1,6 +1,7 @@
 #include "operator/control/revocation.h"
 
 #include <algorithm>
+#include <ranges>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,9 +16,12 @@ namespace {
 constexpr std::string_view finalizer_domain = ".revocation.aspen.io/";
 
 // Of a pod or a StatefulSet. Other pods than members carry the cluster's label too.
+bool is_member(const Object& object) {
+  return text_field(*object, {"metadata", "labels", "app.kubernetes.io/component"}) == "node";
+}
+
 bool lacks_crl_volume(const Object& object) {
-  if (text_field(*object, {"metadata", "labels", "app.kubernetes.io/component"}) != "node")
-    return false;
+  if (!is_member(object)) return false;
   const Json* const in_template = field(*object, {"spec", "template", "spec"});
   const Json* const pod = in_template != nullptr ? in_template : field(*object, {"spec"});
   return pod != nullptr && pod->contains("volumes") && !plan::has_volume(*pod, plan::crl_volume);
@@ -34,6 +38,13 @@ bool accepts_revoked(const ClusterApi& api, const api::Cluster* cluster) {
   if (cluster != nullptr && cluster->spec.tls == api::TlsMode::disabled) return false;
   return std::ranges::any_of(api.all_seen(resources::stateful_sets), lacks_crl_volume) ||
          std::ranges::any_of(api.all_seen(resources::pods), lacks_crl_volume);
+}
+
+bool members_started_with(const ClusterApi& api, const std::string& mark) {
+  auto members = api.all_seen(resources::pods) | std::views::filter(is_member);
+  return !members.empty() && std::ranges::all_of(members, [&mark](const Object& pod) {
+    return text_field(*pod, {"metadata", "annotations", plan::revocations_annotation}) == mark;
+  });
 }
 
 std::set<NamespacedName> revocation_finalizers(const Json& client) {

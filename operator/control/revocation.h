@@ -7,6 +7,7 @@
 #pragma once
 
 #include <set>
+#include <string>
 
 #include "operator/api/aspen_cluster.h"
 #include "operator/control/cluster_api.h"
@@ -17,6 +18,9 @@ namespace aspen::control {
 // it can be turned off without a restart. `cluster` is null if it is absent: its pods or its
 // StatefulSet may have been orphaned.
 [[nodiscard]] bool accepts_revoked(const ClusterApi& api, const api::Cluster* cluster);
+
+// Whether there are members, and all have that plan::revocations_annotation.
+[[nodiscard]] bool members_started_with(const ClusterApi& api, const std::string& mark);
 
 // The clusters that the client's finalizers name, as NAMESPACE.revocation.aspen.io/NAME.
 [[nodiscard]] std::set<NamespacedName> revocation_finalizers(const Json& client);

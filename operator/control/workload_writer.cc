@@ -204,7 +204,7 @@ void WorkloadWriter::design_pods(const std::optional<plan::PodDesign>& adopted) 
   if (plan::drops_design(facts_)) present = {};
   const Object crl = ports_.api.seen(resources::secrets, plan::crl_secret_name(cluster.name));
   const bool has_list = crl != nullptr && field(*crl, {"data", plan::crl_key}) != nullptr;
-  present.has_revocations = has_list && !read_index({}, crl.get()).revoked().empty();
+  if (has_list) present.revocations = read_index({}, crl.get()).revoked_checksum();
   design_ = plan::design_pods(cluster, ports_.defaults, present);
   ports_.record = {cluster.uid, plan::to_text(design_)};
   if (cluster.status.is("Initialized")) remembered_ = std::move(remembered);

@@ -44,7 +44,7 @@ using NamespaceFilter = std::function<bool(const std::string& space)>;
 struct ClientGrants {
   std::vector<ClientGrant> all;
   NamespaceFilter complete_for;  // the roles of other namespaces are left alone
-  // A member reads no revocation list, and has_limited_certificate().
+  // A member has not started with revocations_before_auth_off().
   bool admits_limited_certificate = false;
 };
 

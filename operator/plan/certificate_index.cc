@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/checksum.h"
+#include "node/base/ids.h"
 #include "operator/api/json_text.h"
 
 namespace aspen::plan {
@@ -16,10 +18,6 @@ constexpr std::int64_t kept_after_expiry_seconds = 86'400;
 
 std::string holder_of(const api::Client& client) {
   return client.space + "/" + client.uid;
-}
-
-std::set<std::string> holders_of(const std::vector<api::Client>& clients) {
-  return clients | std::views::transform(holder_of) | std::ranges::to<std::set>();
 }
 
 const char* section_of(bool revoked) {
@@ -73,7 +71,7 @@ std::size_t CertificateIndex::update(const std::vector<api::Client>& allowed,
   std::erase_if(entries_, [now](const auto& each) {
     return each.second.not_after < now - kept_after_expiry_seconds;
   });
-  const std::set<std::string> holders = holders_of(allowed);
+  const auto holders = allowed | std::views::transform(holder_of) | std::ranges::to<std::set>();
   std::vector<std::pair<std::int64_t, std::string>> by_expiry;
   for (auto& [serial, entry] : entries_) {
     const std::string space = entry.holder.substr(0, entry.holder.find('/'));
@@ -93,12 +91,6 @@ bool CertificateIndex::has_certificate(const api::Client& client) const {
   });
 }
 
-bool CertificateIndex::only_valid_for(const std::vector<api::Client>& clients) const {
-  return std::ranges::all_of(entries_, [holders = holders_of(clients)](const auto& each) {
-    return !each.second.revoked && holders.contains(each.second.holder);
-  });
-}
-
 bool CertificateIndex::is_revoked(const std::string& serial) const {
   const auto found = entries_.find(serial);
   return found != entries_.end() && found->second.revoked;
@@ -110,6 +102,14 @@ std::map<std::string, std::vector<std::string>> CertificateIndex::revoked() cons
     if (entry.revoked) serials[entry.issuer].push_back(serial);
   }
   return serials;
+}
+
+std::string CertificateIndex::revoked_checksum() const {
+  std::string serials;
+  for (const auto& [serial, entry] : entries_) {
+    if (entry.revoked) serials.append(serial).append(" ");
+  }
+  return serials.empty() ? "" : to_hex(checksum64(serials));
 }
 
 }  // namespace aspen::plan

@@ -50,11 +50,11 @@ class CertificateIndex {
   [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
   // Whether the client has a certificate that has not expired, revoked or not.
   [[nodiscard]] bool has_certificate(const api::Client& client) const;
-  // Whether all certificates are those of `clients`, and none is revoked.
-  [[nodiscard]] bool only_valid_for(const std::vector<api::Client>& clients) const;
   [[nodiscard]] bool is_revoked(const std::string& serial) const;
   // Serial numbers by issuer.
   [[nodiscard]] std::map<std::string, std::vector<std::string>> revoked() const;
+  // Of revoked(); empty if that is.
+  [[nodiscard]] std::string revoked_checksum() const;
 
  private:
   struct Entry {

@@ -23,6 +23,8 @@ bool grants_full_access(const api::Cluster& cluster, const api::Client& client) 
 std::string legacy_record(const api::Cluster& cluster, const api::Client& client,
                           const CredentialFacts& facts) {
   ASPEN_ASSERT(facts.has_secret || !facts.signed_by_cluster);
+  // The certificate is limited, whatever the spec asks for by now.
+  if (last_enforced(cluster.status).value_or(false)) return {};
   const std::string name = cluster.space + "/" + cluster.name;
   const bool inherits = client.status.access == ClientAccess::unrecorded && facts.signed_by_cluster;
   return inherits || client.status.legacy_access_to == name ? name : std::string();
@@ -54,7 +56,8 @@ CredentialPlan plan_limited(const api::Cluster& cluster, const api::Client& clie
   const bool enforced = applied || last_enforced(cluster.status).value_or(false);
   ASPEN_ASSERT(managed || enforced);
   CredentialPlan plan;
-  plan.issue = applied || (enforced && facts.has_secret) ||
+  // The last observation may be out of date, so it ends no revocation.
+  plan.issue = applied || (enforced && facts.has_secret && !facts.revoked) ||
                (!managed && grants_full_access(cluster, client));
   if (!managed) {
     plan.status.message =
@@ -120,14 +123,25 @@ CredentialPlan plan_credential(const api::Cluster& cluster, const api::Client& c
                                       : plan_unlimited(cluster, client, facts);
 }
 
-bool has_limited_certificate(const api::Cluster& cluster, std::vector<api::Client> clients,
-                             const CertificateIndex& index) {
+std::string revocations_before_auth_off(const api::Cluster& cluster,
+                                        std::vector<api::Client> clients, CertificateIndex index) {
   std::erase_if(clients, [&cluster](const api::Client& client) {
     const bool entitled =
         grants_full_access(cluster, client) || !legacy_record(cluster, client, {}).empty();
     return !entitled || !is_open_to(cluster, client.space);
   });
-  return !index.only_valid_for(clients);
+  static_cast<void>(index.update(
+      clients, [](const std::string&) { return true; }, 0));
+  return index.revoked_checksum();
+}
+
+std::string restart_mark(const api::Cluster& cluster, const std::string& revocations) {
+  return revocations + "/" + std::to_string(cluster.generation);
+}
+
+bool turns_auth_off(const api::Cluster& cluster) {
+  return cluster.spec.auth && !cluster.spec.auth->enabled &&
+         last_enforced(cluster.status).value_or(false);
 }
 
 bool limits_certificates(const api::Cluster& cluster) {

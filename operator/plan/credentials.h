@@ -19,6 +19,7 @@ struct CredentialFacts {
       false;                   // it has this client's unrevoked certificate from the cluster's CA
   std::string unapplied{};     // why the client's role is not as it should be; empty: it is
   bool index_is_full = false;  // see full_access_certificates_max
+  bool revoked = false;        // the certificate in its Secret
 };
 
 struct CredentialPlan {
@@ -31,11 +32,17 @@ struct CredentialPlan {
 [[nodiscard]] CredentialPlan plan_credential(const api::Cluster& cluster, const api::Client& client,
                                              const CredentialFacts& facts);
 
-// Whether a certificate must be refused once authentication is off: it is revoked, or its holder is
-// gone or not entitled to full access. `clients` has none that is being deleted.
-[[nodiscard]] bool has_limited_certificate(const api::Cluster& cluster,
-                                           std::vector<api::Client> clients,
-                                           const CertificateIndex& index);
+// Authentication goes off only once every member has started with a list that revokes all
+// certificates but those entitled to full access. Only a restart shows that a member has a list,
+// and ends the connections of one of 0.5.0. Returns that list's revoked_checksum(); empty: no list
+// is needed. `clients` has none that is being deleted.
+[[nodiscard]] std::string revocations_before_auth_off(const api::Cluster& cluster,
+                                                      std::vector<api::Client> clients,
+                                                      CertificateIndex index);
+// What marks a pod that has started with that list since the request to turn authentication off.
+// In between two such requests, certificates become valid again.
+[[nodiscard]] std::string restart_mark(const api::Cluster& cluster, const std::string& revocations);
+[[nodiscard]] bool turns_auth_off(const api::Cluster& cluster);
 
 // Whether the members enforce authentication, or are to.
 [[nodiscard]] bool limits_certificates(const api::Cluster& cluster);

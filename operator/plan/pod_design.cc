@@ -6,6 +6,7 @@
 
 #include "node/base/assert.h"
 #include "operator/api/json_text.h"
+#include "operator/plan/credentials.h"
 #include "operator/plan/release.h"
 
 namespace aspen::plan {
@@ -47,9 +48,12 @@ bool skips_release(const PodDesign& written, const api::Spec& spec) {
   return !release_between(version->get<std::string>(), spec.version).empty();
 }
 
-bool admits_revoked_clients(const Json& pod, const api::Spec& spec, const Present& present) {
-  return present.has_revocations && spec.tls == api::TlsMode::managed &&
-         !has_volume(pod, crl_volume);
+bool admits_revoked_clients(const Json& pod, const api::Cluster& cluster, const Present& present) {
+  if (present.revocations.empty() || cluster.spec.tls != api::TlsMode::managed) return false;
+  const Json* const started_with = look(&pod, {"metadata", "annotations", revocations_annotation});
+  return !has_volume(pod.at("spec"), crl_volume) ||
+         (turns_auth_off(cluster) &&
+          (started_with == nullptr || *started_with != restart_mark(cluster, present.revocations)));
 }
 
 // On the pods of a roll to quic-or-tcp: the transport that it leaves, and the generation that asked
@@ -92,7 +96,7 @@ PodDesign next_design(api::Cluster cluster, const Defaults& defaults, PodDesign 
     cluster.asked["peerTransport"] = "quic-or-tcp";
   }
   const bool suffices = renders_same_pods(written.asked, cluster, defaults) &&
-                        !admits_revoked_clients(written.pod.at("spec"), cluster.spec, present);
+                        !admits_revoked_clients(written.pod, cluster, present);
   if (suffices || skips_release(written, cluster.spec)) return written;
   PodDesign design = draw_pods(cluster, defaults);
   ASPEN_ASSERT(design.pod.contains("metadata"));
@@ -102,6 +106,9 @@ PodDesign next_design(api::Cluster cluster, const Defaults& defaults, PodDesign 
     design.pod["metadata"]["annotations"][former_transport_annotation] =
         running + "/" + std::to_string(cluster.generation);
   }
+  if (turns_auth_off(cluster) && !present.revocations.empty())
+    design.pod["metadata"]["annotations"][revocations_annotation] =
+        restart_mark(cluster, present.revocations);
   return design;
 }
 

@@ -1,6 +1,7 @@
 // Pods are drawn anew only when somebody asks for something that concerns them. Until then their
 // design stays as it was written, so that a newer operator, or one with other defaults, restarts
-// nobody. A revocation concerns pods that do not mount the revocation list.
+// nobody. A revocation concerns pods that do not mount the revocation list, and all pods before
+// authentication goes off.
 //
 // The design stands in an annotation of the StatefulSet. Safety: it decides what pods run, so it is
 // read from no object that people with fewer rights may edit, such as the ConfigMap.
@@ -17,12 +18,14 @@
 namespace aspen::plan {
 
 inline constexpr const char* design_annotation = "aspen.io/pods";
+// On a pod: its restart_mark().
+inline constexpr const char* revocations_annotation = "aspen.io/revocations";
 
 // Null: there is none.
 struct Present {
   const api::Json* stateful_set = nullptr;  // of this cluster, as the API server has it
   const PodDesign* remembered = nullptr;    // counts only where no StatefulSet records one
-  bool has_revocations = false;             // the revocation list is not empty
+  std::string revocations{};                // the list's CertificateIndex::revoked_checksum()
   bool rolled = false;                      // all pods exist, and have the present template
 };
 

@@ -97,9 +97,6 @@ TEST_F(ClientReconcilerTest, AccessEndsWithTheClientOrItsRequestOrThePermission)
   reconcile();
   EXPECT_EQ(world_.nodes.policy.users().size(), 2U) << "root and the operator";
   EXPECT_EQ(world_.nodes.policy.roles().size(), 1U);
-  allow({{"enabled", false}});
-  reconcile();
-  EXPECT_FALSE(world_.nodes.policy.enabled());
 }
 
 TEST_F(ClientReconcilerTest, NoCertificateIsIssuedBeforeItsLimitsAreInForce) {

@@ -44,6 +44,22 @@ class RevocationTest : public ClientReconcilerTest {
     set["spec"]["template"]["spec"]["volumes"] = Json::array({{{"name", volume}}});
     world_.kube.put(resources::stateful_sets, set);
   }
+  // With the template that a reconcile of the cluster writes.
+  void restart_pod() {
+    static_cast<void>(world_.pass());
+    const Json set = world_.kube.get(resources::stateful_sets, world_.key);
+    Json pod = world_.kube.get(resources::pods, {"blue", "c-0"});
+    pod.merge_patch(set["spec"]["template"]);
+    world_.kube.put(resources::pods, pod);
+  }
+  void report_authentication(bool enforced) {
+    world_.nodes.reports.begin()->second.auth_enforced = enforced;
+    world_.clock.advance(std::chrono::minutes(1));
+    static_cast<void>(world_.pass());
+  }
+  void ask_for_auth(bool enabled) {
+    world_.ask_for(1, {{"clientNamespaces", {"green"}}, {"auth", {{"enabled", enabled}}}});
+  }
   // By blue/c, after a reconcile of the cluster that the client names.
   [[nodiscard]] bool is_held(const char* name, const char* cluster = "c") {
     for (int i = 0; i < 2; ++i) {
@@ -62,11 +78,6 @@ class RevocationTest : public ClientReconcilerTest {
   void reconcile_after_restart() {
     world_.look();
     result_ = ClientReconciler(world_.ports()).reconcile(world_.key, world_.source.get_token());
-  }
-  void report_no_authentication() {
-    world_.nodes.reports.begin()->second.auth_enforced = false;
-    world_.clock.advance(std::chrono::minutes(1));
-    static_cast<void>(world_.pass());
   }
 };
 
@@ -127,7 +138,7 @@ TEST_F(RevocationTest, OnlyAnEntitledClientGetsARevokedCertificateBack) {
 }
 
 TEST_F(RevocationTest, ACertificateIsRevokedWithItsFullAccess) {
-  report_no_authentication();
+  report_authentication(false);
   ask_full("blue", "shop");
   reconcile();
   const std::string serial = serial_of("blue", "shop");
@@ -200,7 +211,7 @@ TEST_F(RevocationTest, EitherSecretRestoresTheIndexOfTheOther) {
 }
 
 TEST_F(RevocationTest, AnImmutableCaHindersNeitherRevocationNorGrant) {
-  report_no_authentication();
+  report_authentication(false);
   inherit("old");
   for (const char* name : {"c-ca", "c-crl"})
     edit_secret(name, R"({"data": {"clients.json": null}})");
@@ -292,49 +303,59 @@ TEST_F(RevocationTest, AClientIsHeldAlthoughAuthenticationIsEnforced) {
   ask_full("green", "shop");
   mount("config");
   ASSERT_TRUE(is_held("shop"));
-  world_.nodes.reports.begin()->second.auth_enforced = true;
-  world_.clock.advance(std::chrono::minutes(1));
-  static_cast<void>(world_.pass());
+  report_authentication(true);
   ASSERT_EQ(world_.condition(plan::auth_condition).status, api::Truth::yes);
   EXPECT_TRUE(is_held("shop"));
 }
 
 TEST_F(RevocationTest, AuthenticationStaysOnWhileAMemberAcceptsARevokedCertificate) {
-  const auto ask_for_auth = [this](bool enabled) {
-    world_.ask_for(1, {{"clientNamespaces", {"green"}}, {"auth", {{"enabled", enabled}}}});
-  };
   ask_for_auth(true);
   ask_full("green", "shop");
   mount("config");
   ASSERT_TRUE(is_held("shop") && world_.nodes.policy.enabled());
+  report_authentication(true);
   edit_client("green", "shop", R"({"metadata": {"deletionTimestamp": "2031-04-01T12:30:00Z"}})");
   ask_for_auth(false);
   EXPECT_TRUE(is_held("shop") && world_.nodes.policy.enabled());
-  mount("crl");
+  restart_pod();
   EXPECT_FALSE(is_held("shop") || world_.nodes.policy.enabled());
 }
 
-TEST_F(RevocationTest, AuthenticationStaysOnWhileAMemberAcceptsALimitedCertificate) {
-  world_.ask_for(1, {{"clientNamespaces", {"green"}}, {"auth", {{"enabled", true}}}});
-  ask("green", "shop", {{"clusterNamespace", "blue"}});
-  mount("config");
-  ASSERT_TRUE(is_held("shop") && world_.nodes.policy.enabled());
-  world_.ask_for(1, {{"clientNamespaces", {"green"}}, {"auth", {{"enabled", false}}}});
-  EXPECT_TRUE(is_held("shop") && world_.nodes.policy.enabled());
-  EXPECT_TRUE(is_revoked(serial_of("green", "shop"))) << "which restarts the pods";
-  mount("crl");
-  EXPECT_FALSE(is_held("shop") || world_.nodes.policy.enabled());
+TEST_F(RevocationTest, AuthenticationGoesOffOnceMembersHaveStartedWithoutLimitedCertificates) {
+  ask_for_auth(true);
+  ask("blue", "shop", Json::object());
+  ask_full("blue", "web");
+  reconcile();
+  report_authentication(true);
+  // As 0.5.0 left it.
+  edit_client("blue", "shop", R"({"status": {"access": null}})");
+  ask_for_auth(false);
+  EXPECT_EQ(look_at("blue", "shop").legacy_access_to, "");
+  EXPECT_TRUE(is_revoked(serial_of("blue", "shop")));
+  reconcile();
+  EXPECT_TRUE(world_.nodes.policy.enabled()) << "the kubelet may not have delivered the list";
+  restart_pod();
+  edit_client("blue", "web", R"({"spec": {"fullAccess": null}})");
+  reconcile();
+  EXPECT_TRUE(world_.nodes.policy.enabled()) << "that list lacks a certificate";
+  restart_pod();
+  reconcile();
+  EXPECT_FALSE(world_.nodes.policy.enabled());
+  const Json set = world_.kube.get(resources::stateful_sets, world_.key);
+  report_authentication(false);
+  static_cast<void>(world_.pass());
+  EXPECT_EQ(world_.kube.get(resources::stateful_sets, world_.key)["spec"], set["spec"]);
 }
 
 TEST_F(RevocationTest, AnInheritedAccessIsRecordedWithoutTheCa) {
-  report_no_authentication();
+  report_authentication(false);
   inherit("shop");
   world_.kube.erase(resources::secrets, {"blue", "c-ca"});
   EXPECT_EQ(look_at("blue", "shop").legacy_access_to, "blue/c");
 }
 
 TEST_F(RevocationTest, ARevocationNeedsNoCa) {
-  report_no_authentication();
+  report_authentication(false);
   for (const char* name : {"deleted", "demoted", "kept"}) ask_full("blue", name);
   reconcile();
   const std::string deleted = serial_of("blue", "deleted");
@@ -408,7 +429,7 @@ TEST_F(RevocationTest, AClientIsHeldUntilItsRevocationIsSaved) {
 }
 
 TEST_F(RevocationTest, AnInheritedAccessEndsWithTheFieldThatReplacedIt) {
-  report_no_authentication();
+  report_authentication(false);
   inherit("shop");
   ASSERT_EQ(look_at("blue", "shop").legacy_access_to, "blue/c");
   edit_client("blue", "shop", R"({"spec": {"fullAccess": true}})");

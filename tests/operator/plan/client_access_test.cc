@@ -59,7 +59,11 @@ class AccessWorld {
   void act() {
     const std::uint64_t choice = random_.below(10);
     // The first revocation starts a rolling restart, which may take any time.
-    if (!index_.revoked().empty() && random_.chance(1, 20)) reads_list_ = true;
+    if (cluster_ && !index_.revoked().empty() && random_.chance(1, 10)) {
+      reads_list_ = true;
+      delivered_ = index_;
+      started_with_ = restart_mark(*cluster_, index_.revoked_checksum());
+    }
     if (choice < 2) return apply_cluster();
     if (choice < 3) return delete_cluster();
     if (choice < 6) return apply_client();
@@ -68,6 +72,7 @@ class AccessWorld {
       clients_.erase(user);
       secrets_.erase(user);
       revoke();
+      delivered_ = index_;
       if (reads_list_ && certificate_works(user)) early_ = user + " was deleted, and is admitted";
     } else if (starts()) {
       choice == 8 ? observe() : reconcile(/*interrupted=*/true);
@@ -115,6 +120,7 @@ class AccessWorld {
 
   void apply_cluster() {
     if (!cluster_) cluster_ = api::Cluster();
+    cluster_->generation = static_cast<std::int64_t>(++uids_);
     cluster_->name = "c";
     cluster_->space = "blue";
     cluster_->spec = {};
@@ -156,8 +162,9 @@ class AccessWorld {
     std::vector<api::Client> all;
     all.reserve(clients_.size());
     for (const auto& [user, client] : clients_) all.push_back(client);
+    const std::string needed = revocations_before_auth_off(*cluster_, all, index_);
     const ClientGrants grants{grants_of(*cluster_, all), [](const std::string&) { return true; },
-                              !reads_list_ && has_limited_certificate(*cluster_, all, index_)};
+                              !needed.empty() && restart_mark(*cluster_, needed) != started_with_};
     for (const AccessStep& step : plan_access(*cluster_, policy_, grants)) {
       if (interrupted && random_.chance(1, 4)) return false;
       if (!step.blocked.empty() && bug_ != AccessBug::disables_auth_at_once) return false;
@@ -172,7 +179,9 @@ class AccessWorld {
     for (auto& [user, client] : clients_) {
       if (!is_open_to(*cluster_, client.space)) continue;
       const bool held = secrets_.contains(user);
-      const CredentialPlan plan = plan_credential(*cluster_, client, {held, held, unapplied});
+      const bool revoked = index_.is_revoked(client.uid);
+      const CredentialPlan plan =
+          plan_credential(*cluster_, client, {held, held && !revoked, unapplied, false, revoked});
       client.status = plan.status;
       const bool by_bug = bug_ == AccessBug::issues_without_auth && !cluster_->spec.auth &&
                           (client.access.empty() || held);
@@ -199,7 +208,7 @@ class AccessWorld {
   }
 
   [[nodiscard]] bool is_refused(const std::string& serial) const {
-    return reads_list_ && bug_ != AccessBug::revokes_nothing && index_.is_revoked(serial);
+    return reads_list_ && bug_ != AccessBug::revokes_nothing && delivered_.is_revoked(serial);
   }
 
   [[nodiscard]] bool certificate_works(const std::string& user) const {
@@ -246,6 +255,8 @@ class AccessWorld {
   std::string early_;  // a violation before the roles were reconciled
   std::uint64_t uids_ = 0;
   CertificateIndex index_;
+  CertificateIndex delivered_;  // by the kubelets: at a restart, and soon after a deletion
+  std::string started_with_;
   auth::Policy policy_;                         // on the volumes
   std::map<std::string, api::Client> clients_;  // by common name, as the next two
   std::set<std::string> secrets_;

@@ -68,7 +68,7 @@ PodDesign after_adoption(const api::Cluster& cluster, const Json& workload,
                          bool has_revocations = false) {
   const auto adopted = control::adopted_design(cluster, newer_operator, workload);
   return design_pods(cluster, newer_operator,
-                     {&workload, adopted ? &*adopted : nullptr, has_revocations});
+                     {&workload, adopted ? &*adopted : nullptr, has_revocations ? "checksum" : ""});
 }
 
 TEST(PodDesignTest, PodsOpenTheirPortsAndOnlyDisabledTlsWaivesThePeerCredential) {
