@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -178,7 +179,10 @@ class Administrator {
     }
   }
 
+  // The manual forbids failovers of two clusters at once.
   void fail_over(std::size_t site) {
+    if (failing_over_.size() > failing_over_.count(site)) return;
+    const auto running = failing_over_.insert(site);
     command([this, site] {
       const auto& issued = world_.model.versions(0);
       const kv::Revision highest = issued.empty() ? 0 : issued.rbegin()->first;
@@ -189,6 +193,7 @@ class Administrator {
       if (bumped && done->after.header().revision() <= highest)
         world_.violate(unique_revisions, fmt::format("a failover went below {}", highest));
     });
+    failing_over_.erase(running);
   }
 
   void fail_over_anywhere() { fail_over(dice_.below(world_.replicas)); }
@@ -277,7 +282,8 @@ class Administrator {
   std::array<Threads::Id, site_count> archivers_{};
   std::vector<std::string> tokens_;
   std::map<std::string, std::size_t> heirs_;  // by token
-  int commands_ = 0;                          // that run
+  std::multiset<std::size_t> failing_over_;
+  int commands_ = 0;  // that run
 };
 
 }  // namespace
