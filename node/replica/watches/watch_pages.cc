@@ -122,7 +122,8 @@ Watches::Group Watches::group_for(const kv::History& page) {
     watch->in_page = true;
     group.emplace(watch->number, watch);
   }
-  turn_ = page.last + 1;
+  // The group continues at page.last + 1, and has its next turn after all others.
+  turn_ = page.last + 2;
   return group;
 }
 

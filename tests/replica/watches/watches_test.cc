@@ -119,6 +119,19 @@ TEST_F(WatchesTest, ReadsAheadUnlessAnotherWatchWaitsForItsTurn) {
   EXPECT_EQ(watches_.counts().lagging, 0U);
 }
 
+TEST_F(WatchesTest, WatchesThatCatchUpTakeTurns) {
+  for (const char* key : {"a", "b", "c", "d", "e", "f", "g", "h"}) write(put(key, "1"), false);
+  write(put("i", "1"));
+  watch(all(2));
+  watch(all(7));
+  client_->take();
+  for (int turn = 0; turn < 4; ++turn) {
+    const auto page = watches_.catch_up().value().value();
+    ASSERT_TRUE(watches_.read(kv::read_history(state_, page, page_bytes_)));
+  }
+  EXPECT_EQ(client_->take(), (Lines{"0@2 a1", "1@7 f1", "0@3 b1", "1@8 g1"}));
+}
+
 // A large delete, whose changes come from the disk in parts.
 class LargeDeletes : public WatchesTest {
  protected:
