@@ -1,6 +1,7 @@
 #include "node/storage/rocksdb/settings.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -69,6 +70,12 @@ void set_memory(RocksdbSettings& out, const RocksdbOptions& wanted) {
   const std::uint64_t memory_bytes = wanted.memory_bytes;
   ::rocksdb::LRUCacheOptions cache;
   cache.capacity = memory_bytes;
+  // A table's filter and index are one block each, of up to a few MiB. One that does not fit its
+  // shard is read again for every lookup. cache_bytes_for() may lower the capacity to about 128
+  // MiB.
+  constexpr std::uint64_t shard_bytes_min = 16 * mib;
+  cache.num_shard_bits =
+      std::bit_width(std::clamp<std::uint64_t>(memory_bytes / shard_bytes_min, 1, 8)) - 1;
   cache.high_pri_pool_ratio = index_share;
   out.blob_cache_bytes = std::min<std::size_t>(memory_bytes / 16, 8 * mib);
   out.cache_bytes_max = memory_bytes - out.blob_cache_bytes;

@@ -5,6 +5,8 @@
 #include <pthread.h>
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
+#include <rocksdb/perf_context.h>
+#include <rocksdb/perf_level.h>
 #include <unistd.h>
 
 #include <array>
@@ -201,6 +203,26 @@ TEST(RocksdbStateStore, TooLittleMemoryIsRefused) {
   RocksdbOptions options = options_for(directory.path());
   options.memory_bytes = mib;
   EXPECT_EQ(RocksdbStateStore::open(options).error().code, Code::invalid_argument);
+}
+
+TEST(RocksdbStateStore, ALookupInTheSmallestCacheReadsAFewBlocks) {
+  constexpr int keys = 800'000;
+  constexpr int lookups = 500;
+  const auto key = [](int number) { return "key" + std::to_string(1'000'000 + number); };
+  const support::TemporaryFolder directory;
+  RocksdbOptions options = options_for(directory.path());
+  options.memory_bytes = limits::state_store_memory_bytes_min;
+  const auto store = must_open(options);
+  for (int first = 0; first < keys; first += 1000) {
+    StateBatch batch;
+    for (int i = first; i < first + 1000; ++i) batch.put(key(i * 7 % keys), "v");
+    ASSERT_TRUE(store->write(batch).has_value());
+  }
+  ASSERT_TRUE(store->checkpoint(directory.path() + "/flushed").has_value());
+  ::rocksdb::SetPerfLevel(::rocksdb::kEnableCount);
+  ::rocksdb::get_perf_context()->Reset();
+  for (int i = 0; i < lookups; ++i) ASSERT_TRUE(store->get(key(i * 1597 % keys)).value());
+  EXPECT_LT(::rocksdb::get_perf_context()->block_read_byte / lookups, 32 * 1024U);
 }
 
 TEST(RocksdbStateStore, DamageIsNoticedAndNamed) {
