@@ -51,6 +51,7 @@ struct CommandTraits {
   bool frees_space = false;                    // admitted although the disk or the quota is full
   bool uses_lease_clock = false;               // its header carries the lease clock's time
   bool changes_alarms = false;                 // admitted although this member is corrupt
+  bool renews_leases = false;                  // the leader relays its result
 };
 [[nodiscard]] CommandTraits traits_of(const Request& request);
 // Unlike traits_of(), it counts the caller and the size. Precondition: the text is not empty.

@@ -276,8 +276,8 @@ void operation_fields(FieldReader& io, RequestOp& operation) {
 
 CommandTraits traits_of(const Request& request) {
   return with_row(request, [](const auto& row, const auto& one) {
-    return CommandTraits{row.format, row.frees_space(one), row.uses_lease_clock,
-                         row.changes_alarms};
+    return CommandTraits{row.format, row.frees_space(one), row.uses_lease_clock, row.changes_alarms,
+                         std::is_same_v<decltype(one), const LeaseRenewRequest&>};
   });
 }
 

@@ -52,7 +52,8 @@ inline constexpr Error error_corrupt{Code::corrupt, "etcdserver: corrupt cluster
 inline constexpr Error error_no_majority{Code::no_leader,
                                          "etcdserver: no leader: a majority of the voters does not "
                                          "answer: start the members that are down"};
-// A write that may be in a log, or is in all of them.
+// A write that may be in a log, or is in all of them. The second: its leader was lost.
+inline constexpr Error error_timed_out{Code::timed_out, "etcdserver: request timed out"};
 inline constexpr Error error_unknown{
     Code::timed_out, "etcdserver: request timed out, possibly due to previous leader failure"};
 inline constexpr Error error_stopping{Code::shutting_down, "etcdserver: server stopped"};

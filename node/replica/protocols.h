@@ -16,13 +16,12 @@
 
 namespace aspen::replica {
 
-using RaftProtocol =
-    actor::Protocol<Propose, Read, LocalRead, GetView, Defragment, PeerMessage, PeerLinkChanged,
-                    ForwardReceived, ForwardRefused, Initialised, IdentityDoubted, LogDone,
-                    LogStalled, AppliedUpTo, LogRead, RaftTick, OpenAgain, Control, HandOver,
-                    ControlReceived, ControlAnswered, AddressProbed, MemberFound, MemberPlaced,
-                    SnapshotReceived, SnapshotEnded, SnapshotArrived, SnapshotRoom, StateInstalled,
-                    TakeSnapshot, Introduced, MembershipDoubted, OpenWatches, RenewLease,
-                    DigestReceived, SnapshotProgressed, UsersAnnounced, BatchDue, SpaceReported>;
+using RaftProtocol = actor::Protocol<
+    Propose, Read, LocalRead, GetView, Defragment, PeerMessage, PeerLinkChanged, ForwardReceived,
+    ForwardRefused, Initialised, IdentityDoubted, LogDone, LogStalled, AppliedUpTo, LogRead,
+    RaftTick, OpenAgain, Control, HandOver, ControlReceived, ControlAnswered, AddressProbed,
+    MemberFound, MemberPlaced, SnapshotReceived, SnapshotEnded, SnapshotArrived, SnapshotRoom,
+    StateInstalled, TakeSnapshot, Introduced, MembershipDoubted, OpenWatches, RenewLease,
+    DigestReceived, SnapshotProgressed, UsersAnnounced, BatchDue, SpaceReported, RenewalRelayed>;
 
 }  // namespace aspen::replica

@@ -132,6 +132,8 @@ void connect_handlers(cluster::NodeMemory& memory, const ClusterTargets& targets
       handler_of<replica::ForwardReceived>(wire::decode_forward, raft, targets.log);
   memory.handlers[wire::cast_forward_reply] =
       handler_of<replica::ForwardRefused>(wire::decode_forward_reply, raft, targets.log);
+  memory.handlers[wire::cast_renewed] =
+      handler_of<replica::RenewalRelayed>(wire::decode_renewed, raft, targets.log);
   memory.handlers[wire::cast_control] =
       handler_of<replica::ControlReceived>(wire::decode_control, raft, targets.log);
   memory.handlers[wire::cast_control_reply] =

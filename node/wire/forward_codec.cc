@@ -6,7 +6,14 @@
 namespace aspen::wire {
 
 namespace {
+
 constexpr std::size_t head_bytes = 24;
+
+void fields(auto& io, Is<Renewed> auto& renewed) {
+  io(renewed.origin, renewed.sequence, renewed.revision);
+  io.list(renewed.ttls_s, limits::lease_renewals_max, [&io](auto& ttl_s) { io(ttl_s); });
+}
+
 }  // namespace
 
 Bytes encode(const Forward& forward) {
@@ -23,6 +30,12 @@ Bytes encode(const ForwardReply& reply) {
   ASPEN_ASSERT(reply.code != Code::ok);
   FieldWriter io;
   io(reply.term, reply.origin, reply.sequence, static_cast<std::uint8_t>(reply.code));
+  return Bytes(io.out.view());
+}
+
+Bytes encode(const Renewed& renewed) {
+  FieldWriter io;
+  fields(io, renewed);
   return Bytes(io.out.view());
 }
 
@@ -46,6 +59,14 @@ Result<ForwardReply> decode_forward_reply(const Bytes& bytes) {
   const bool known = certainly_not_applied(static_cast<Code>(code));
   reply.code = known ? static_cast<Code>(code) : Code::unavailable;
   return reply;
+}
+
+Result<Renewed> decode_renewed(const Bytes& bytes) {
+  FieldReader io{Reader(bytes.view())};
+  Renewed renewed;
+  fields(io, renewed);
+  if (!io.in.done()) return fail(Code::invalid_argument, "renewal result: malformed");
+  return renewed;
 }
 
 }  // namespace aspen::wire

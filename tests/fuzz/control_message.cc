@@ -27,13 +27,14 @@ void check_reply(const Bytes& bytes) {
   if (refusal != nullptr) ASPEN_ASSERT(membership::error_of(*refusal).code != Code::ok);
 }
 
-constexpr std::array<void (*)(const Bytes&), 6> checks{
+constexpr std::array<void (*)(const Bytes&), 7> checks{
     [](const Bytes& bytes) { check(wire::decode_control, bytes); },
     check_reply,
     [](const Bytes& bytes) { check(wire::decode_forward, bytes); },
     [](const Bytes& bytes) { check(wire::decode_forward_reply, bytes); },
     [](const Bytes& bytes) { check(wire::decode_digest, bytes); },
-    [](const Bytes& bytes) { check(wire::decode_space, bytes); }};
+    [](const Bytes& bytes) { check(wire::decode_space, bytes); },
+    [](const Bytes& bytes) { check(wire::decode_renewed, bytes); }};
 
 std::vector<std::string> control_seeds() {
   const std::vector<std::string> clients{"host:2379", "[::1]:2379"};
@@ -77,6 +78,7 @@ std::vector<std::string> seeds() {
   made.push_back(input_of({3}, encode(wire::ForwardReply{Term(2), 3, 4, Code::no_space}).view()));
   made.push_back(input_of(
       {5}, encode(wire::SpaceReport{wire::SpaceLevel::full, 1, Index(2), Index(3), 4}).view()));
+  made.push_back(input_of({6}, encode(wire::Renewed{3, 4, 5, {60, 0}}).view()));
   wire::DigestQuestion question;
   question.part.from = "key";
   for (const wire::DigestMessage& message : std::vector<wire::DigestMessage>{

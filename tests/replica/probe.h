@@ -57,6 +57,7 @@ class Probe final : public actor::Actor<Probe, RaftProtocol> {
   void on(SnapshotArrived&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(UsersAnnounced&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(SpaceReported&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
+  void on(RenewalRelayed&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(BatchDue&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(SnapshotRoom&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(SnapshotProgressed&&, Context&) noexcept { ASPEN_UNREACHABLE(); }

@@ -124,6 +124,8 @@ void SimNode::cast(std::vector<OutgoingCast> casts) {
       } else if (cast.type == wire::cast_space) {
         static_cast<void>(
             to->raft.tell(SpaceReported{from, wire::decode_space(cast.payload).value()}));
+      } else if (cast.type == wire::cast_renewed) {
+        told(to->raft.tell(RenewalRelayed{from, wire::decode_renewed(cast.payload).value()}));
       } else if (cast.type == wire::cast_users) {
         told(to->raft.tell(UsersAnnounced{}));
       } else if (cast.type == wire::cast_raft) {

@@ -33,6 +33,17 @@ TEST(ForwardCodec, RepliesRoundTrip) {
   EXPECT_EQ(back->code, Code::overloaded);
 }
 
+TEST(ForwardCodec, ARenewalResultIsReadWholeOrRefused) {
+  const Renewed renewed{4, 5, 6, {60, 0, UINT64_MAX}};
+  const std::string text(encode(renewed).view());
+  const Renewed back = decode_renewed(Bytes(text)).value();
+  EXPECT_EQ(back.ttls_s, renewed.ttls_s);
+  EXPECT_EQ(encode(back).view(), text);
+  EXPECT_FALSE(decode_renewed(Bytes(text + "x")).has_value());
+  for (std::size_t size = 0; size < text.size(); ++size)
+    EXPECT_FALSE(decode_renewed(Bytes(text.substr(0, size))).has_value()) << size;
+}
+
 // Goal: a reply can never make a caller believe that a write took effect. Method: every code byte.
 TEST(ForwardCodec, AForeignCodeIsARefusal) {
   std::string text(encode(ForwardReply{Term(3), 4, 5, Code::overloaded}).view());

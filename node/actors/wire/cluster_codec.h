@@ -88,6 +88,8 @@ inline constexpr CastType cast_users = 10;
 // A member's free disk space. Releases up to 0.4.0 ignore it.
 inline constexpr CastType cast_space = 11;
 inline constexpr CastType cast_token_secrets = 12;  // see node/api/pipeline/token_keys.h
+// The result of a forwarded lease renewal. Release 0.5.0 ignores it.
+inline constexpr CastType cast_renewed = 13;
 
 struct CastHead {
   CastType type = 0;

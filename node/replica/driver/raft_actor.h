@@ -76,6 +76,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
           Context& context) noexcept;
   void on(ForwardReceived&& message, Context& context) noexcept;
   void on(ForwardRefused&& message, Context& context) noexcept;
+  void on(RenewalRelayed&& message, Context& context) noexcept;
   void on(ControlReceived&& message, Context& context) noexcept;
   void on(ControlAnswered&& message, Context& context) noexcept;
 

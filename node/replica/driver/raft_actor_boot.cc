@@ -77,8 +77,8 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
                    gauges_->slow_disk_transfers}),
       admission_({consensus_, place_, feed_, lease_clock_, ports_.memory->peer_formats, *disk_,
                   space_, quota_, *ports_.policy}),
-      proposals_(
-          {consensus_, place_, admission_, lease_clock_, ports.log, gauges_->proposals_failed}),
+      proposals_({consensus_, place_, admission_, lease_clock_, ports.peers, ports.log,
+                  gauges_->proposals_failed}),
       renewals_(proposals_, *ports_.policy),
       reads_(consensus_, place_, ports_.memory->freshness, gauges_->slow_reads),
       controls_({consensus_, place_, search_, service_, *ports_.policy,

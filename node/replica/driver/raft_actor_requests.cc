@@ -137,6 +137,10 @@ void RaftActor::on(ForwardRefused&& message, Context&) noexcept {
   proposals_.refused(message.reply);
 }
 
+void RaftActor::on(RenewalRelayed&& message, Context&) noexcept {
+  proposals_.relayed(message.renewed);
+}
+
 void RaftActor::on(ControlReceived&& message, Context&) noexcept {
   const wire::Control& control = message.control;
   const ControlService::Asker asker{message.from.id, control.origin, control.sequence};

@@ -42,6 +42,11 @@ struct ForwardRefused {
   PeerId from;
   wire::ForwardReply reply;
 };
+struct RenewalRelayed {
+  static constexpr actor::Priority priority = actor::Priority::high;
+  PeerId from;
+  wire::Renewed renewed;
+};
 // A control request that another node accepted, and the answer to one that was sent to it.
 struct ControlReceived {
   static constexpr actor::Priority priority = actor::Priority::normal;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
@@ -44,6 +45,8 @@ constexpr Error error_joining{Code::uninitialised,
 
 // For the leader to commit a forward that reached it before the link broke.
 constexpr Duration forward_grace = std::chrono::milliseconds(250);
+// After that, the sender's client has renewed again.
+constexpr Duration relay_timeout = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -174,6 +177,16 @@ void Proposals::refused(const wire::ForwardReply& reply) noexcept {
   fail(std::move(*own_.take(reply.sequence)), error);
 }
 
+void Proposals::relayed(const wire::Renewed& renewed) noexcept {
+  if (renewed.origin != parts_.consensus.boot) return;
+  const Request* const request = own_.find(renewed.sequence);
+  if (request == nullptr || !request->what.traits.renews_leases) return;
+  ReplyHeader header = parts_.place.header(parts_.consensus.soft.term);
+  header.revision = static_cast<kv::Revision>(renewed.revision);
+  kv::LeaseRenewResponse response{header.revision, {renewed.ttls_s.begin(), renewed.ttls_s.end()}};
+  own_.take(renewed.sequence)->what.responder.reply(CommandReply{header, std::move(response)});
+}
+
 std::optional<std::uint64_t> Proposals::own_sequence(const Entry& entry) const noexcept {
   if (entry.kind != EntryKind::command) return std::nullopt;
   const std::optional<kv::Origin> origin = kv::command_origin(entry.payload);
@@ -209,20 +222,26 @@ std::vector<Waiting> Proposals::take_committed(const std::vector<Entry>& entries
   const Instant now = parts_.consensus.now();
   for (const Entry& entry : entries) {
     const std::optional<std::uint64_t> sequence = own_sequence(entry);
-    if (!sequence) continue;
+    if (!sequence) {
+      if (CommandResponder relay = take_relay(entry))
+        waiting.push_back({entry.id.index, std::move(relay), now + relay_timeout});
+      continue;
+    }
     std::optional<Request> request = own_.take(*sequence);
     if (!request.has_value()) continue;  // it timed out
     enter_stage(request->what.stages, RequestStage::apply, now);
     waiting.push_back({entry.id.index, std::move(request->what.responder), request->deadline,
                        request->what.physical});
   }
+  committed_renewals_.clear();
   return waiting;
 }
 
 // With a leader, a write waits for a member that may not know its format, or for disk space.
 Error Proposals::late_error(const Request& request) const noexcept {
-  if (request.given != Term()) return error_unknown;
   const bool led = parts_.consensus.soft.leader.value != 0;
+  if (request.given != Term())
+    return led && request.given == parts_.consensus.soft.term ? error_timed_out : error_unknown;
   if (led && parts_.admission.awaits_format(request.what.traits)) return error_older_member;
   return led && !parts_.place.leaves && !parts_.place.joins() ? error_late : error_no_leader;
 }
@@ -296,7 +315,8 @@ void Proposals::forwarded(const ForwardReceived& message,
   const Result<void> admitted =
       parts_.admission.admit(*traits, forward.request.size(), Admission::Source::forwarded);
   if (!admitted) return refuse(admitted.error().code);
-  const std::uint64_t number = forwarded_.insert(Forwarded{message.from.id, reply});
+  const std::uint64_t number =
+      forwarded_.insert(Forwarded{message.from.id, reply, traits->renews_leases});
   propose(request_id(RequestKind::forwarded, number), {forward.origin, forward.sequence},
           forward.request, *traits);
 }
@@ -304,8 +324,30 @@ void Proposals::forwarded(const ForwardReceived& message,
 void Proposals::complete_forwarded(std::uint64_t number,
                                    const raft::Completion& completion) noexcept {
   const std::optional<Forwarded> forwarded = forwarded_.take(number);
-  if (!forwarded.has_value() || completion.outcome != raft::Outcome::refused) return;
-  refuse_forwarded(forwarded->from, forwarded->refusal, completion.reason);
+  if (!forwarded.has_value()) return;
+  if (completion.outcome == raft::Outcome::committed && forwarded->renews_leases)
+    committed_renewals_.push_back(*forwarded);
+  if (completion.outcome == raft::Outcome::refused)
+    refuse_forwarded(forwarded->from, forwarded->refusal, completion.reason);
+}
+
+// A failure is not relayed: the sender's applier reports it.
+CommandResponder Proposals::take_relay(const Entry& entry) noexcept {
+  if (committed_renewals_.empty() || entry.kind != EntryKind::command) return {};
+  const Forwarded next = committed_renewals_.front();
+  const kv::Origin origin{next.refusal.origin, next.refusal.sequence};
+  if (kv::command_origin(entry.payload) != origin) return {};
+  committed_renewals_.pop_front();
+  return CommandResponder::calling(
+      [&peers = parts_.peers, to = next.from, origin](const Result<CommandReply>& reply) {
+        if (!reply) return;
+        const auto& [revision, ttls_s] = std::get<kv::LeaseRenewResponse>(reply->response);
+        const wire::Renewed renewed{origin.boot,
+                                    origin.sequence,
+                                    static_cast<std::uint64_t>(revision),
+                                    {ttls_s.begin(), ttls_s.end()}};
+        peers.transfer({to, wire::cast_renewed, wire::encode(renewed)});
+      });
 }
 
 void Proposals::refuse_forwarded(NodeId to, wire::ForwardReply reply, Code code) noexcept {

@@ -6,6 +6,9 @@
 // proposal that was not given to it before certainly never takes effect: it is proposed again, and
 // its client notices latency only. What is not known at the deadline is reported as unknown.
 //
+// A forwarded lease renewal is answered by whichever comes first: this node's applier, or the
+// leader's result. So a follower whose disk hangs costs no client its lease.
+//
 // Owner: the RaftActor. Bounds: requests_pending_max of each kind, proposals_bytes_max.
 #pragma once
 
@@ -35,6 +38,7 @@ class Proposals {
     const Place& place;
     Admission& admission;
     LeaseClock& leases;
+    Peers& peers;
     LogSink& log;
     Counter& failed;  // counts what is refused or times out
   };
@@ -54,10 +58,11 @@ class Proposals {
   void complete(std::uint64_t number, const raft::Completion& completion) noexcept;
   // The leader's.
   void refused(const wire::ForwardReply& reply) noexcept;
+  void relayed(const wire::Renewed& renewed) noexcept;
   // This member's log writes these entries, and has made all up to `io` durable.
   void writing(const raft::LogIo& io) noexcept;
   void written(raft::IoId io) noexcept;
-  // Those whose entries these are; the applier answers them.
+  // Those whose entries these are, and the forwarded renewals; the applier answers them.
   [[nodiscard]] std::vector<Waiting> take_committed(const std::vector<Entry>& entries) noexcept;
 
   void expire(Instant now) noexcept;
@@ -97,10 +102,13 @@ class Proposals {
   struct Forwarded {
     NodeId from;
     wire::ForwardReply refusal;  // complete but for its code
+    bool renews_leases = false;
   };
 
   // Nothing unless this boot proposed it.
   [[nodiscard]] std::optional<std::uint64_t> own_sequence(const Entry& entry) const noexcept;
+  // Answers nobody unless the entry is the next of committed_renewals_.
+  [[nodiscard]] CommandResponder take_relay(const Entry& entry) noexcept;
   void enter(std::uint64_t sequence, RequestStage stage, Instant now) noexcept;
   void route(std::uint64_t sequence) noexcept;
   void propose(raft::RequestId request, const kv::Origin& origin, const Bytes& encoded,
@@ -112,6 +120,8 @@ class Proposals {
   const Parts parts_;
   LeaderRequests<Proposal> own_;
   SequenceTable<Forwarded> forwarded_;
+  // In log order, from their completion until take_committed() in the same turn.
+  std::deque<Forwarded> committed_renewals_;
   std::deque<std::pair<raft::IoId, std::uint64_t>> writing_;  // own entries that are not durable
   Term applied_term_;  // of the last entry that the applier got
 };

@@ -8,18 +8,20 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/kv/command.h"
+#include "node/replica/errors.h"
 
 namespace aspen::replica {
 
 namespace {
 
 void answer(std::vector<Renewals::Responder>& responders, const Result<CommandReply>& reply) {
-  if (!reply) {
-    for (Renewals::Responder& each : responders) each.fail(reply.error());
-    return;
-  }
+  const auto fail = [&responders](const Error& error) {
+    for (Renewals::Responder& each : responders) each.fail(error);
+  };
+  if (!reply) return fail(reply.error());
   const auto& response = std::get<kv::LeaseRenewResponse>(reply->response);
-  ASPEN_ASSERT(response.ttls_s.size() == responders.size());
+  // It may come from another node.
+  if (response.ttls_s.size() != responders.size()) return fail(error_timed_out);
   for (std::size_t i = 0; i < responders.size(); ++i) {
     if (response.ttls_s[i] == kv::LeaseRenewResponse::denied) {
       responders[i].fail(auth::errors::permission_denied);

@@ -297,7 +297,7 @@ void Applier::expire(Instant now) noexcept {
     if (each.deadline > now) {
       waiting.push_back(std::move(each));
     } else {
-      each.responder.fail(error_unknown);
+      each.responder.fail(error_timed_out);
     }
   }
   waiting_ = std::move(waiting);

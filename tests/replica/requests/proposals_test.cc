@@ -17,6 +17,19 @@ std::string encoded_put() {
   return kv::encode_request(put);
 }
 
+class NoPeers final : public Peers {
+  void cast(std::vector<OutgoingCast>) override { ASPEN_UNREACHABLE(); }
+  void transfer(OutgoingCast) override { ASPEN_UNREACHABLE(); }
+  void set_members(ClusterId, const PeerId&, const Config&) override { ASPEN_UNREACHABLE(); }
+  void probe(const std::string&, Duration, std::function<void(Result<wire::ProbeReply>)>) override {
+    ASPEN_UNREACHABLE();
+  }
+  void assign(const std::string&, const wire::Assign&, Duration,
+              std::function<void(Result<void>)>) override {
+    ASPEN_UNREACHABLE();
+  }
+};
+
 class ProposalsTest : public testing::Test {
  protected:
   Answered<CommandReply> put() {
@@ -40,6 +53,7 @@ class ProposalsTest : public testing::Test {
   DiskBudget disk_{{}, std::nullopt, 0};
   QuorumSpace::Memory space_memory_;
   QuorumSpace space_{pieces_.consensus, space_memory_};
+  NoPeers peers_;
   NullLog log_;
   NullTelemetry telemetry_;
   Bytes request_{encoded_put()};
@@ -50,7 +64,7 @@ class ProposalsTest : public testing::Test {
   auth::PolicyBoard policy_;
   Admission admission_{
       {pieces_.consensus, pieces_.place, feed_, leases_, formats_, disk_, space_, quota_, policy_}};
-  Proposals proposals_{{pieces_.consensus, pieces_.place, admission_, leases_, log_,
+  Proposals proposals_{{pieces_.consensus, pieces_.place, admission_, leases_, peers_, log_,
                         telemetry_.counter({"failed", "", {}})}};
 };
 
@@ -133,7 +147,11 @@ TEST_F(ProposalsTest, AtTheDeadlineOnlyWhatALeaderHasMayStillTakeEffect) {
   pieces_.follow(2, 5);
   const auto leader_has_it = put();
   proposals_.expire(pieces_.in(seconds(1)));
-  EXPECT_EQ(leader_has_it.error(), error_unknown.what);
+  EXPECT_EQ(leader_has_it.error(), error_timed_out.what);
+  const auto former_leader_has_it = put();
+  pieces_.follow(3, 6);
+  proposals_.expire(pieces_.in(seconds(1)));
+  EXPECT_EQ(former_leader_has_it.error(), error_unknown.what);
 }
 
 TEST_F(ProposalsTest, WhatASnapshotCoversIsUnknownAndNeverProposedAgain) {

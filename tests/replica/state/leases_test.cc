@@ -80,6 +80,27 @@ TEST_F(Leases, ARenewalThroughAnyNodeCountsFromThen) {
   EXPECT_LT(lived, milliseconds(9500));
 }
 
+TEST_F(Leases, ARenewalDoesNotWaitForTheDiskOfAFollower) {
+  hold(7, 5);
+  cluster.at(other(1)).disk_latency = seconds(40);
+  must(first, kv::LeaseGrantRequest{8, 60});
+  for (int round = 0; round < 15; ++round) {
+    cluster.run_for(seconds(2));
+    const Instant asked = cluster.world.now();
+    ASSERT_EQ(renew(other(1), 7), 5) << round;
+    EXPECT_EQ(renew(other(1), 9), 0);
+    EXPECT_LT(cluster.world.now() - asked, milliseconds(100));
+  }
+  EXPECT_TRUE(says(first, 1));
+}
+
+// As with a leader of release 0.5.0.
+TEST_F(Leases, ARenewalIsAnsweredWithoutTheResultOfTheLeader) {
+  hold(7, 5);
+  cluster.lose = [](const OutgoingCast& cast) { return cast.type == wire::cast_renewed; };
+  EXPECT_EQ(renew(other(1), 7), 5);
+}
+
 TEST_F(Leases, TheTimeThatIsLeftSurvivesTheLeader) {
   hold(7, 20);
   cluster.run_for(seconds(12));
