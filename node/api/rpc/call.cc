@@ -106,7 +106,7 @@ void Call::take_turn(std::string_view request) {
   FairQueue& queue = route_.shared.queue;
   // A transaction that only reads counts as a write: it is not decoded yet.
   ticket_ = {flow_.get(), route_.operation.effect == Effect::read ? Lane::read : Lane::write,
-             request.size()};
+             request.size(), started_};
   has_turn_ = queue.enter(ticket_);
   if (has_turn_) return serve(request);
   // What is posted before the end runs before finish() leaves the queue.
@@ -115,6 +115,7 @@ void Call::take_turn(std::string_view request) {
     self->unless_ended([&] {
       self->executor_.post([self, text = std::move(copy)] {
         self->has_turn_ = true;
+        self->held_for_ = self->route_.shared.clock.now() - self->started_;
         if (!self->ended()) self->serve(text);
       });
       posted = true;
@@ -289,12 +290,11 @@ void Call::end(const Error& error, const StatusOf& status_of) {
   ASPEN_ASSERT(error.code != Code::ok || route_.operation.streams());
   end_ = error;
   if (error.code != Code::ok) {
-    std::optional<Status> elsewhere;
-    // A login keeps the other reasons, because it fails before any read could show them.
-    const bool writes = route_.operation.effect == Effect::any_member_write;
-    if (metadata_.go_client && (writes || error.code == Code::shutting_down))
-      elsewhere = elsewhere_status(error);
+    const auto elsewhere = metadata_.go_client ? elsewhere_status(error) : std::nullopt;
     status_ = elsewhere ? *elsewhere : (status_of ? status_of : route_.status_of)(error);
+    if (route_.operation.service == pipeline::watch_service && error.code == Code::overloaded &&
+        !auth::errors::is_limit(error))
+      status_ = resumable(std::move(status_));
     if (reason_of(error) == Reason::not_primary) status_.text += pipeline_.name_primary(error);
     while (messages_.size() > 1) drop_message(std::prev(messages_.end()));
   }
@@ -343,8 +343,18 @@ void Call::leave_queue(Instant now) {
     flow_->add(Flow::Total::refused, 1);
   }
   if (!has_turn_) return;
-  const Duration took = end_->code == Code::ok ? now - started_ : Duration::zero();
-  route_.shared.queue.leave(ticket_, {now, took, response_bytes + streamed_bytes_});
+  const auto time_in = [stages = stages_.finish(now)](RequestStage stage) {
+    return stages[std::to_underlying(stage)];
+  };
+  Duration queued = time_in(RequestStage::queue) - held_for_;
+  // A write queues for the applier. A read waits there for entries, and so for a sync.
+  if (ticket_.lane == Lane::write) queued += time_in(RequestStage::apply);
+  const Duration disk = time_in(RequestStage::disk);
+  const bool committed = end_->code == Code::ok && disk > Duration::zero();
+  route_.shared.queue.leave(
+      ticket_, {now, std::max(now - started_ - held_for_, Duration::zero()),
+                std::max(queued, Duration::zero()), response_bytes + streamed_bytes_,
+                committed ? disk + time_in(RequestStage::consensus) : Duration::zero()});
 }
 
 void Call::stop() {

@@ -195,6 +195,7 @@ class Call final : public std::enable_shared_from_this<Call> {
   bool finished_ = false;       // the transport has the end
   std::shared_ptr<Flow> flow_;  // from admission until close()
   FairQueue::Ticket ticket_;
+  Duration held_for_{};             // by the fair queue
   std::size_t request_bytes_ = 0;   // in the budget for requests
   std::size_t received_bytes_ = 0;  // of the first request
   std::size_t streamed_bytes_ = 0;

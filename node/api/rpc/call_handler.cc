@@ -112,7 +112,8 @@ Status CallHandler::out_of_memory() const {
   if (route_ != nullptr && route_->shared.observer != nullptr && connection_.client != nullptr) {
     route_->shared.observer->on_incident(Incident::overloaded, {"", connection_.client->address});
   }
-  return etcd_status(Error{Code::overloaded});
+  const Status status = etcd_status(Error{Code::overloaded});
+  return is_watch() ? resumable(status) : status;
 }
 
 }  // namespace aspen::rpc

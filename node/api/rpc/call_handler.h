@@ -33,6 +33,9 @@ class CallHandler : public net::http::RequestHandler, protected CallTransport {
   [[nodiscard]] bool bidirectional() const noexcept {
     return route_ != nullptr && route_->operation.shape == pipeline::Shape::bidi;
   }
+  [[nodiscard]] bool is_watch() const noexcept {
+    return route_ != nullptr && route_->operation.service == pipeline::watch_service;
+  }
   [[nodiscard]] std::size_t message_bytes_max() const noexcept {
     if (route_ == nullptr) return limits::grpc_message_bytes_max;
     return route_->shared.pipeline.request_limits().request_bytes + limits::grpc_overhead_bytes;

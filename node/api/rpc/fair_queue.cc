@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
@@ -10,23 +11,27 @@
 namespace aspen::rpc {
 namespace {
 
-using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 // About what the rest of a small request costs, in bytes that take as long to process.
 constexpr std::size_t request_cost = 2048;
-constexpr std::size_t window_min = 32 * 1024;
-constexpr std::size_t window_max = 256 * 1024 * 1024;  // above it there is no bound
-// So many always run, so that one long list does not block its own flow.
-constexpr std::size_t running_min = 2;
-constexpr std::size_t small_flow_ratio = 4;
-constexpr std::size_t small_request_bytes = 64 * 1024;  // a larger one is slow by itself
-constexpr Duration slack = milliseconds(1);
-constexpr Duration interval_time = milliseconds(50);
-// The window stays this long after a small flow's last request.
-constexpr Duration hold_time = milliseconds(250);
-constexpr Duration baseline_period = seconds(30);
+// Enough for the applier and the log to work in full batches.
+constexpr double backlog_cost_max = 256 * 1024;
+// One is ready whenever another ends, however much they cost.
+constexpr double backlog_requests_min = 2;
+constexpr double disk_bytes_per_second = 256 * 1024 * 1024;
+constexpr std::size_t unloaded_bytes_max = 64 * 1024;
+constexpr Duration commit_period = seconds(30);
+// A flow with less than this waiting is admitted to a full queue.
+constexpr std::size_t waiting_cost_min = 32 * 1024;
+// The member counts as shared for so long after requests of different flows.
+constexpr Duration shared_time = seconds(2);
 constexpr Duration idle_principal_time = seconds(600);
+
+template <class T>
+void average_in(T& average, T sample) {
+  average = (7 * average + sample) / 8;
+}
 
 std::array<Counter*, 4> counters_of(Telemetry& telemetry, const std::string& principal) {
   const auto counter = [&](const std::string& name, const char* help) {
@@ -44,16 +49,6 @@ void Flow::add(Total total, std::size_t amount) noexcept {
   const auto at = static_cast<std::size_t>(total);
   totals_[at].fetch_add(amount, std::memory_order_relaxed);
   if (counters_[at] != nullptr) counters_[at]->add(static_cast<double>(amount));
-}
-
-void Flow::Peak::note(std::uint64_t in, std::size_t cost) noexcept {
-  if (in != interval) *this = {in, 0, in == interval + 1 ? now : 0};
-  now = std::max(now, cost);
-}
-
-std::size_t Flow::Peak::recent(std::uint64_t in) const noexcept {
-  if (in == interval) return std::max(now, before);
-  return in == interval + 1 ? now : 0;
 }
 
 FairQueue::FairQueue(Telemetry& telemetry)
@@ -92,20 +87,38 @@ void FairQueue::sweep(Instant now) {
   });
 }
 
-bool FairQueue::fits(const Flow::Requests& lane, std::size_t cost) const noexcept {
-  return lane.running < running_min || lane.running_cost + cost <= window_;
+bool FairQueue::fits(const Flow::Requests& lane, std::size_t cost, Instant now) const noexcept {
+  if (now >= shared_until_) return true;
+  const double commit_bytes =
+      disk_bytes_per_second *
+      std::chrono::duration<double>(std::ranges::min(fastest_commits_)).count();
+  const bool floods_log =
+      static_cast<double>(lane.running) >= backlog_requests_min &&
+      static_cast<double>(lane.running_bytes) >= std::max(commit_bytes, backlog_cost_max);
+  if (floods_log) return false;
+  if (lane.took <= Duration::zero()) return true;
+  const double queued_share = std::chrono::duration<double>(lane.queued) / lane.took;
+  return queued_share * static_cast<double>(lane.running + 1) <= backlog_requests_min ||
+         queued_share * static_cast<double>(lane.running_cost + cost) <= backlog_cost_max;
+}
+
+void FairQueue::count_running(Flow::Requests& lane, std::size_t cost,
+                              std::size_t write_bytes) noexcept {
+  ++lane.running;
+  lane.running_cost += cost;
+  lane.running_bytes += write_bytes;
+  writing_bytes_ += write_bytes;
 }
 
 bool FairQueue::enter(Ticket& ticket) {
   const std::lock_guard lock(mutex_);
+  const Flow* const last = std::exchange(last_flow_, ticket.flow);
+  if (last != nullptr && last != ticket.flow) shared_until_ = ticket.arrived + shared_time;
   Flow::Requests& lane = ticket.flow->lanes_[static_cast<std::size_t>(ticket.lane)];
   ticket.cost = request_cost + ticket.request_bytes + lane.response_bytes;
-  const std::size_t demand = lane.running_cost + lane.waiting_cost + ticket.cost;
-  ticket.flow->peak_.note(interval_, demand);
-  largest_.note(interval_, demand);
-  if (!lane.waiting.empty() || !fits(lane, ticket.cost)) return false;
-  ++lane.running;
-  lane.running_cost += ticket.cost;
+  if (!lane.waiting.empty() || !fits(lane, ticket.cost, ticket.arrived)) return false;
+  count_running(lane, ticket.cost, ticket.write_bytes());
+  ticket.unloaded = writing_bytes_ <= unloaded_bytes_max;
   return true;
 }
 
@@ -115,24 +128,23 @@ bool FairQueue::wait(const Ticket& ticket, std::function<bool()> start) {
   Flow::Requests& lane = ticket.flow->lanes_[static_cast<std::size_t>(ticket.lane)];
   // A flow that has filled the queue must not keep the others out of it.
   const bool full = waiting_bytes_ + bytes > limits::fair_queue_bytes_max;
-  if (full && lane.waiting_cost >= window_min) return false;
+  if (full && lane.waiting_cost >= waiting_cost_min) return false;
   delayed_.add(1);
   waiting_bytes_ += bytes;
   lane.waiting_cost += ticket.cost;
-  lane.waiting.push_back({ticket.cost, bytes, std::move(start)});
-  start_waiting(lane);  // another thread may have left since enter()
+  lane.waiting.push_back({ticket.cost, bytes, ticket.write_bytes(), std::move(start)});
+  start_waiting(lane, ticket.arrived);  // another thread may have left since enter()
   return true;
 }
 
-void FairQueue::start_waiting(Flow::Requests& lane) {
-  while (!lane.waiting.empty() && fits(lane, lane.waiting.front().cost)) {
+void FairQueue::start_waiting(Flow::Requests& lane, Instant now) {
+  while (!lane.waiting.empty() && fits(lane, lane.waiting.front().cost, now)) {
     const Flow::Waiter next = std::move(lane.waiting.front());
     lane.waiting.pop_front();
     lane.waiting_cost -= next.cost;
     waiting_bytes_ -= next.bytes;
     if (!next.start()) continue;
-    ++lane.running;
-    lane.running_cost += next.cost;
+    count_running(lane, next.cost, next.write_bytes);
   }
 }
 
@@ -141,46 +153,27 @@ void FairQueue::leave(const Ticket& ticket, const Outcome& outcome) {
   Flow::Requests& lane = ticket.flow->lanes_[static_cast<std::size_t>(ticket.lane)];
   ASPEN_ASSERT(lane.running > 0 && lane.running_cost >= ticket.cost);
   ticket.flow->used_ = outcome.now;
-  if (outcome.took > Duration::zero()) {
-    lane.response_bytes = (3 * lane.response_bytes + outcome.response_bytes) / 4;
-    sample(ticket, outcome);
-  }
-  if (outcome.now >= interval_ends_) end_interval(outcome.now);
-  // A flow whose requests are slow starts few, so its demand is noted here too.
-  ticket.flow->peak_.note(interval_, lane.running_cost + lane.waiting_cost);
-  largest_.note(interval_, lane.running_cost + lane.waiting_cost);
+  average_in(lane.response_bytes, outcome.response_bytes);
+  average_in(lane.took, outcome.took);
+  // Progress: the share is at most 1, so a flow that runs nothing always fits.
+  average_in(lane.queued, std::min(outcome.queued, outcome.took));
+  if (ticket.unloaded && outcome.commit > Duration::zero())
+    note_commit(outcome.commit, outcome.now);
   --lane.running;
   lane.running_cost -= ticket.cost;
-  start_waiting(lane);
+  lane.running_bytes -= ticket.write_bytes();
+  writing_bytes_ -= ticket.write_bytes();
+  start_waiting(lane, outcome.now);
 }
 
-void FairQueue::sample(const Ticket& ticket, const Outcome& outcome) {
-  if (ticket.request_bytes + outcome.response_bytes > small_request_bytes) return;
-  Baseline& baseline = baselines_[static_cast<std::size_t>(ticket.lane)];
-  baseline.now = std::min(baseline.now, outcome.took);
-  const std::size_t own = std::max(ticket.flow->peak_.recent(interval_), ticket.cost);
-  if (own * small_flow_ratio > largest_.recent(interval_)) return;
-  ++samples_;
-  last_sample_ = outcome.now;
-  if (outcome.took > 2 * std::min(baseline.now, baseline.before) + slack) ++slow_samples_;
-}
-
-void FairQueue::end_interval(Instant now) {
-  if (slow_samples_ * 50 > samples_) {
-    window_ = std::max(window_min, std::min(window_, largest_.recent(interval_)) / 2);
-  } else if (window_ > window_max || now - last_sample_ > 10 * hold_time) {
-    window_ = SIZE_MAX;
-  } else if (samples_ > 0) {
-    window_ += window_ / 16;
-  } else if (now - last_sample_ > hold_time) {
-    window_ *= 2;
+void FairQueue::note_commit(Duration took, Instant now) noexcept {
+  auto& [current, former] = fastest_commits_;
+  if (now >= next_period_) {
+    former = current > Duration::zero() ? current : took;
+    current = took;
+    next_period_ = now + commit_period;
   }
-  samples_ = slow_samples_ = 0;
-  ++interval_;
-  interval_ends_ = now + interval_time;
-  if (now < next_period_) return;
-  next_period_ = now + baseline_period;
-  for (Baseline& each : baselines_) each = {Duration::max(), each.now};
+  current = std::min(current, took);
 }
 
 std::vector<FairQueue::Use> FairQueue::uses() const {

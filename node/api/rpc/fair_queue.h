@@ -1,13 +1,19 @@
 // Shares a busy member between its principals, or between its connections while auth is disabled.
 //
-// Each of them is a flow. A request costs its bytes, the bytes that its flow's responses usually
-// have, and a constant. A flow's requests wait while their cost in flight exceeds a window that is
-// equal for all flows. The window has no bound until a flow that asks for much less than the
-// largest gets slow answers; then it shrinks until that flow is served well. So a single client,
-// or clients of equal weight, are never held back.
+// Each of them is a flow. While several are active, each may have a backlog of two requests, or of
+// backlog_cost_max, in the member's own queues; its other requests wait here. A request costs its
+// bytes, the bytes that its flow's responses usually have, and a constant. By Little's law, the
+// backlog is what runs, times the share of their time that the flow's requests spend in those
+// queues. Time spent on a sync, a quorum or execution is no backlog.
+//
+// A backlog of bytes before the disks does look like a slow sync. So a flow's writes in flight are
+// also limited to what a fast disk writes during the unloaded member's fastest commit.
+//
+// Invariant: a request waits here only while others of its flow wait for a resource of the member.
+// So that resource stays busy, and a quiet flow waits for one backlog of each busy one.
 //
 // Only key-value requests pass here. Lease renewals, health checks and membership changes do not,
-// and so overtake whatever waits. Reads and writes have separate windows: a list delays no write.
+// and so overtake whatever waits. Reads and writes have separate backlogs: a list delays no write.
 //
 // Owner: the Router. Thread: any. Bound: limits::fair_queue_bytes_max of waiting requests.
 #pragma once
@@ -42,30 +48,25 @@ class Flow {
   struct Waiter {
     std::size_t cost = 0;
     std::size_t bytes = 0;
+    std::size_t write_bytes = 0;
     std::function<bool()> start;
   };
   struct Requests {
     std::size_t running = 0;
     std::size_t running_cost = 0;
+    std::size_t running_bytes = 0;  // of writes
     std::size_t waiting_cost = 0;
-    std::size_t response_bytes = 0;  // a moving average
+    // Moving averages.
+    std::size_t response_bytes = 0;
+    Duration took{};
+    Duration queued{};
     std::deque<Waiter> waiting;
-  };
-  // The most cost that was running or waiting in an interval, and in the one before.
-  struct Peak {
-    std::uint64_t interval = 0;
-    std::size_t now = 0;
-    std::size_t before = 0;
-
-    void note(std::uint64_t in, std::size_t cost) noexcept;
-    [[nodiscard]] std::size_t recent(std::uint64_t in) const noexcept;
   };
 
   std::array<std::atomic<std::uint64_t>, 4> totals_{};
   std::array<Counter*, 4> counters_{};  // null for a connection
   // Under the queue's lock.
   std::array<Requests, 2> lanes_;
-  Peak peak_;
   Instant used_{};
 };
 
@@ -80,7 +81,14 @@ class FairQueue {
     Flow* flow = nullptr;  // its caller keeps it alive
     Lane lane = Lane::read;
     std::size_t request_bytes = 0;
-    std::size_t cost = 0;  // set by enter()
+    Instant arrived;
+    // Set by enter().
+    std::size_t cost = 0;
+    bool unloaded = false;  // few bytes of writes were in flight
+
+    [[nodiscard]] std::size_t write_bytes() const noexcept {
+      return lane == Lane::write ? request_bytes : 0;
+    }
   };
   // False: the request must wait().
   [[nodiscard]] bool enter(Ticket& ticket);
@@ -89,8 +97,11 @@ class FairQueue {
   [[nodiscard]] bool wait(const Ticket& ticket, std::function<bool()> start);
   struct Outcome {
     Instant now;
-    Duration took{};  // zero if the request failed
+    // Since it got its turn, and the part of that in the member's own queues.
+    Duration took{};
+    Duration queued{};
     std::size_t response_bytes = 0;
+    Duration commit{};  // the sync and the quorum; zero if it wrote nothing to the log
   };
   void leave(const Ticket& ticket, const Outcome& outcome);
 
@@ -104,15 +115,10 @@ class FairQueue {
   [[nodiscard]] std::vector<Use> uses() const;
 
  private:
-  // The fastest answer of the last one to two periods.
-  struct Baseline {
-    Duration now = Duration::max();
-    Duration before = Duration::max();
-  };
-  [[nodiscard]] bool fits(const Flow::Requests& lane, std::size_t cost) const noexcept;
-  void start_waiting(Flow::Requests& lane);
-  void sample(const Ticket& ticket, const Outcome& outcome);
-  void end_interval(Instant now);
+  [[nodiscard]] bool fits(const Flow::Requests& lane, std::size_t cost, Instant now) const noexcept;
+  void count_running(Flow::Requests& lane, std::size_t cost, std::size_t write_bytes) noexcept;
+  void start_waiting(Flow::Requests& lane, Instant now);
+  void note_commit(Duration took, Instant now) noexcept;
   void sweep(Instant now);
 
   Telemetry& telemetry_;
@@ -121,18 +127,14 @@ class FairQueue {
   mutable std::mutex mutex_;  // of what follows
   std::map<std::pair<Of, std::string>, std::shared_ptr<Flow>> flows_;
   std::map<std::string, std::array<Counter*, 4>> counters_;  // by label
-  std::size_t window_ = SIZE_MAX;
   std::size_t waiting_bytes_ = 0;
-  std::uint64_t interval_ = 1;
-  Instant interval_ends_{};
-  Instant next_sweep_{};
+  std::size_t writing_bytes_ = 0;  // of all flows
+  // The fastest commit of the unloaded member, in this period and in the last one that had any.
+  std::array<Duration, 2> fastest_commits_{};
   Instant next_period_{};
-  Flow::Peak largest_;
-  std::array<Baseline, 2> baselines_;
-  // Answers to small flows in this interval.
-  std::size_t samples_ = 0;
-  std::size_t slow_samples_ = 0;
-  Instant last_sample_{};
+  const Flow* last_flow_ = nullptr;  // of the last request; only compared
+  Instant shared_until_{};
+  Instant next_sweep_{};
 };
 
 }  // namespace aspen::rpc

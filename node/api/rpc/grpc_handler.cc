@@ -53,7 +53,9 @@ void GrpcHandler::on_body(std::string_view bytes) {
   if (ended_) return;
   reader_.append(bytes);
   count_held();
-  if (held_.over_budget()) return reject(out_of_memory());
+  // Ending a Watch stream for a small message would free nothing, and its watches would come back.
+  const bool spared = is_watch() && reader_.held_bytes() <= MessageBudget::tiny_bytes;
+  if (held_.over_budget() && !spared) return reject(out_of_memory());
   deliver();
   count_held();
 }

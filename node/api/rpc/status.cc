@@ -104,6 +104,11 @@ std::optional<Status> elsewhere_status(const Error& error) {
   return Status{StatusCode::unavailable, "there is no connection available"};
 }
 
+Status resumable(Status status) {
+  if (status.code == StatusCode::resource_exhausted) status.code = StatusCode::unavailable;
+  return status;
+}
+
 Status aspen_status(const Error& error) {
   const Mapping mapping = mapping_of(error.code);
   const StatusCode code = outcome_unknown(error.code) ? StatusCode::unknown : mapping.code;

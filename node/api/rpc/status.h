@@ -53,6 +53,9 @@ using StatusOf = std::function<Status(const Error&)>;
 // get etcd's text of their code, or keep their own where etcd has none.
 // Precondition: error.code is not ok.
 [[nodiscard]] Status etcd_status(const Error& error);
+// For a Watch stream. etcd's Go client resumes one only after UNAVAILABLE; any other code ends all
+// its watches for good.
+[[nodiscard]] Status resumable(Status status);
 
 // For a write that any member takes and this one refuses for a reason of its own: what makes etcd's
 // client for Go try the next endpoint. It repeats writes only where it had no connection, and knows

@@ -284,7 +284,7 @@ TEST_F(EtcdServices, AWriteThatThisMemberCannotTakeIsSentElsewhere) {
   EXPECT_NE(told("grpc-go/1.26.0"), elsewhere);
 }
 
-TEST_F(EtcdServices, ALoginIsSentElsewhereOnlyIfTheConnectionCloses) {
+TEST_F(EtcdServices, ALoginThatHadNoEffectIsSentElsewhere) {
   ::grpc::ChannelArguments arguments;
   arguments.SetUserAgentPrefix("grpc-go/1.26.0");
   const auto auth = etcdserverpb::Auth::NewStub(
@@ -295,8 +295,9 @@ TEST_F(EtcdServices, ALoginIsSentElsewhereOnlyIfTheConnectionCloses) {
     ::grpc::ClientContext context;
     return auth->Authenticate(&context, {}, &token).error_message();
   };
-  EXPECT_EQ(told({Code::no_leader}), "etcdserver: no leader");
-  EXPECT_EQ(told({Code::shutting_down}), "there is no connection available");
+  for (const Code code : {Code::no_leader, Code::uninitialised, Code::shutting_down})
+    EXPECT_EQ(told({code}), "there is no connection available");
+  EXPECT_EQ(told({Code::timed_out}), "etcdserver: request timed out");
 }
 
 TEST_F(EtcdServices, TheMemberListHasNoRevision) {

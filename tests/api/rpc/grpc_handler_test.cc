@@ -197,6 +197,27 @@ TEST_F(SessionTest, RequestsThatAreNotWholeHaveABudget) {
   EXPECT_EQ(answer(small).status(), "0");
 }
 
+TEST_F(SessionTest, AShortageOfMemoryEndsNoWatchForGood) {
+  constexpr const char* watch_path = "/etcdserverpb.Watch/Watch";
+  pipeline::Done<std::shared_ptr<WatchStream>> opening;
+  service.on_watch = [&opening](auto, auto done) { opening = std::move(done); };
+  const std::int32_t open = client->ask(watch_path, "", false);
+  client->ask(range_path, framed(std::string(90'000, 'x')).substr(0, 80'000), false);
+  exchange();
+  state.held_bytes_max = 50'000;
+  etcdserverpb::WatchRequest progress;
+  progress.mutable_progress_request();
+  client->say(open, framed(progress.SerializeAsString()));
+  const std::int32_t late = client->ask(watch_path, "", false);
+  exchange();
+  EXPECT_FALSE(answer(open).ended);
+  EXPECT_EQ(answer(late).status(), "14");
+  state.held_bytes_max = SIZE_MAX;
+  opening(refusal<std::shared_ptr<WatchStream>>({Code::overloaded}));
+  exchange();
+  EXPECT_EQ(answer(open).status(), "14");
+}
+
 // ---- time
 
 TEST_F(SessionTest, TheClientsTimeBoundsTheCall) {
