@@ -27,6 +27,13 @@ bool is_probe_with_credentials(const RequestRef& request, RequestContext& contex
   return (certified || context.policy != nullptr) && admit(request, context).has_value();
 }
 
+// A renewal must not wait for this member's disk. It reads nothing here, and its caller is checked
+// again at its position in the log. Only a refusal needs the current policy.
+bool is_admitted_renewal(const RequestRef& request, RequestContext& context) {
+  return context.operation != nullptr && submits_only<RenewLease>(*context.operation) &&
+         admit(request, context).has_value();
+}
+
 }  // namespace
 
 bool knows_policy(const Security& security, const Operation* called) {
@@ -56,7 +63,8 @@ Result<void> confirmed(const RequestContext& context) {
 
 Result<void> require_known_policy(const RequestRef& request, RequestContext& context) {
   const bool passes = context.policy_known || !is_new_from_client(request, context) ||
-                      !depends_on_policy(context) || is_probe_with_credentials(request, context);
+                      !depends_on_policy(context) || is_probe_with_credentials(request, context) ||
+                      is_admitted_renewal(request, context);
   return passes ? Result<void>() : confirmed(context);
 }
 

@@ -165,6 +165,10 @@ pipeline::RequestContext Call::context() const {
   return context;
 }
 
+bool Call::renews_leases() const noexcept {
+  return !unary_ && route_.operation.service == pipeline::lease_service;
+}
+
 observability::Requester Call::requester() const noexcept {
   const pipeline::RequestContext& context = metadata_.context;
   return {context.principal.name(), context.client ? context.client->address : std::string_view()};

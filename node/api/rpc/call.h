@@ -149,6 +149,8 @@ class Call final : public std::enable_shared_from_this<Call> {
   // Like end(), but a message that is being written is broken off and freed.
   void abort(const Error& error);
 
+  [[nodiscard]] bool renews_leases() const noexcept;
+
   // For streams and long polls, from the route's handler.
   void attach(const std::shared_ptr<StreamHandler>& handler);
   // Asks for the next request. Precondition: the previous one has arrived.

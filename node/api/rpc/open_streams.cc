@@ -5,6 +5,7 @@
 
 #include "node/api/rpc/call.h"
 #include "node/api/rpc/failures.h"
+#include "node/replica/errors.h"
 
 namespace aspen::rpc {
 
@@ -91,6 +92,7 @@ void OpenStreams::on_no_leader(const Error& error) {
     leader_watched_ = false;
     leader_session = std::move(leader_session_);
     for (const auto& [_, each] : streams_) {
+      if (error == replica::error_fallen_behind && each.stream->renews_leases()) continue;
       if (each.leader == pipeline::LeaderNeeded::yes) ending[each.number] = each.stream;
     }
   }

@@ -1,6 +1,6 @@
 // The open streams and long polls. They are ended before the server stops, so that their clients
 // reconnect elsewhere at once. Those with etcd's `hasleader` are ended when the node loses its
-// leader or falls behind.
+// leader or falls behind; lease renewals go on then, because the leader answers them.
 //
 // Owner: the Router. Thread: any. Bound: `streams_max`.
 #pragma once

@@ -6,6 +6,7 @@
 #include "node/auth/errors.h"
 #include "node/base/limits.h"
 #include "node/base/prng.h"
+#include "node/replica/errors.h"
 #include "tests/api/rpc/session_fixture.h"
 
 namespace aspen::net::http {
@@ -200,7 +201,7 @@ TEST_F(SessionTest, RequestsThatAreNotWholeHaveABudget) {
 TEST_F(SessionTest, AShortageOfMemoryEndsNoWatchForGood) {
   constexpr const char* watch_path = "/etcdserverpb.Watch/Watch";
   pipeline::Done<std::shared_ptr<WatchStream>> opening;
-  service.on_watch = [&opening](auto, auto done) { opening = std::move(done); };
+  service.on_watch = [&opening](const auto&, auto done) { opening = std::move(done); };
   const std::int32_t open = client->ask(watch_path, "", false);
   client->ask(range_path, framed(std::string(90'000, 'x')).substr(0, 80'000), false);
   exchange();
@@ -216,6 +217,16 @@ TEST_F(SessionTest, AShortageOfMemoryEndsNoWatchForGood) {
   opening(refusal<std::shared_ptr<WatchStream>>({Code::overloaded}));
   exchange();
   EXPECT_EQ(answer(open).status(), "14");
+}
+
+TEST_F(SessionTest, RenewalsGoOnWhileTheMemberIsBehind) {
+  service.on_watch = [](const auto&, const auto& done) {
+    done(refusal<std::shared_ptr<WatchStream>>(replica::error_fallen_behind));
+  };
+  const std::int32_t stream = client->ask(renew_path, renewal(1), false, {{"hasleader", "true"}});
+  exchange();
+  EXPECT_FALSE(answer(stream).ended);
+  EXPECT_EQ(renewed, std::vector<kv::LeaseId>{1});
 }
 
 // ---- time

@@ -26,6 +26,7 @@ TABLE = pathlib.Path(__file__).resolve().parents[3] / "node/api/pipeline/operati
 UNKNOWN = "cannot check permissions"
 STATUS = "maintenance/status"
 KILL = "aspen.v1.Actors/Kill"  # only for the control socket, under any policy
+RENEW = "etcdserverpb.Lease/LeaseKeepAlive"
 PROBES = {"etcdserverpb.Maintenance/Status", STATUS,
           *("aspen.v1.Cluster/" + name for name in "State Metrics NodeId Ping WatchNodes".split())}
 
@@ -72,7 +73,7 @@ def unavailable(cluster, i):
     return counts
 
 
-def walk(cluster, i, what, blank=False):
+def walk(cluster, i, what, blank=False, corrupt=False):
     address, before = cluster.client[i], unavailable(cluster, i)
     routes = re.findall(r'"/v3/(.*?)"', TABLE.read_text())
     assert len(before) > 60 and len(routes) > 40, (before, routes)
@@ -87,9 +88,12 @@ def walk(cluster, i, what, blank=False):
     expect([added["etcdserverpb.Auth/Authenticate"], added["etcdserverpb.Auth/AuthStatus"]], [2, 2],
            f"UNAVAILABLE for the login and the status of a member that is {what}")
     if not blank:
-        expect({method for method, count in added.items() if count == 0}, {KILL},
+        # Without a state, a renewal reaches the replica, which refuses it with DATA_LOSS.
+        expect({method for method, count in added.items() if count == 0},
+               {KILL, RENEW} if corrupt else {KILL},
                f"rows with another status than UNAVAILABLE on a member that is {what}")
-        expect(sum(added.values()), len(calls) - 1, f"UNAVAILABLE on a member that is {what}")
+        expect(sum(added.values()), len(calls) - (3 if corrupt else 1),
+               f"UNAVAILABLE on a member that is {what}")
     print(f"ok {what}", flush=True)
 
 
@@ -135,7 +139,7 @@ def without_a_quorum(cluster, file):
             cluster.start(1)
         if "is being replaced" not in http_get(cluster.http[1], "/readyz")[1]:
             return False
-        walk(cluster, 1, "being repaired")
+        walk(cluster, 1, "being repaired", corrupt=True)
         return True
     flip_in_state(cluster, 1, "MANIFEST-*")
     wait_until(walk_in_repair, "the repair has begun")
