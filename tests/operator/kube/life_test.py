@@ -133,8 +133,7 @@ def part_roll(life):
     check(images == {image}, f"pods run {images}")
     check(order[-1] == leader, f"the leader {leader} was rolled before others: {order}")
     for pod in order:
-        came = datagrams(pod)
-        check(came > 1000, f"{pod} has had {came} datagrams: its links are not over QUIC")
+        cluster.wait(f"{pod} has links over QUIC", lambda: datagrams(pod) > 1000, 30)
     check(figures["failed"] < figures["done"], f"most writes failed: {figures}")
 
 
