@@ -19,7 +19,7 @@ PREVIOUS = "edc860c"
 
 
 def parts(token):
-    raw = base64.urlsafe_b64decode(token.split(".", 1)[1] + "==")
+    raw = base64.b64decode(token.split(".", 1)[1], validate=True)
     return raw[:-32], raw[-32:]
 
 
@@ -68,7 +68,7 @@ def a_recovered_copy_has_its_own_key():
         original.terminate(0)
         shutil.copytree(original.data_dir(0), clone.data_dir(0), dirs_exist_ok=True)
         done = clone.aspenctl("recover", "--data-dir", clone.data_dir(0),
-                              "--give-up", f"{cluster_id:x}")
+                              "--give-up", f"{cluster_id:016x}")
         assert done.returncode == 0, done.stderr
         assert not os.path.exists(os.path.join(clone.data_dir(0), "token-secrets"))
         original.start_ready(0)
