@@ -88,6 +88,24 @@ bool has_bare_base64(std::string_view text) {
   return false;
 }
 
+// The output of `openssl crl -text` is a comment too, unless it describes a revocation that no
+// list has: the member would then admit a certificate that the file shows as revoked.
+bool describes_unlisted_revocation(std::string_view text, const std::vector<CrlPtr>& lists) {
+  const std::vector<std::string_view> lines = split_at(text, "\n");
+  for (const auto& [entry, next] : std::views::pairwise(lines)) {
+    if (!trimmed(next).starts_with("Revocation Date:")) continue;
+    const std::string number = "0x" + std::string(trimmed(split_at(entry, ":").back()));
+    const std::unique_ptr<ASN1_INTEGER, FreedBy<&::ASN1_INTEGER_free>> serial(
+        ::s2i_ASN1_INTEGER(nullptr, number.c_str()));
+    ::ERR_clear_error();
+    const auto has_it = [&serial](const CrlPtr& list) {
+      return ::X509_CRL_get0_by_serial(list.get(), nullptr, serial.get()) != 0;
+    };
+    if (serial == nullptr || std::ranges::none_of(lists, has_it)) return true;
+  }
+  return false;
+}
+
 bool is_certificate(std::string_view label) {
   return label == PEM_STRING_X509 || label == PEM_STRING_X509_OLD ||
          label == PEM_STRING_X509_TRUSTED;
@@ -179,7 +197,9 @@ std::vector<CrlPtr> parse_crls(std::string_view content) {
              !std::all_of(rest, end, [](unsigned char c) { return c == '\r' || c == '\n'; }));
     ::ERR_clear_error();
   }
-  if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; })) lists.clear();
+  if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; }) ||
+      describes_unlisted_revocation(content, lists))
+    lists.clear();
   return lists;
 }
 

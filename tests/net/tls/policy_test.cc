@@ -7,6 +7,7 @@
 #include <string>
 
 #include "node/base/base64.h"
+#include "node/base/text.h"
 #include "node/net/tls/chain_check.h"
 #include "node/net/tls/pem.h"
 #include "tests/support/certificates.h"
@@ -37,6 +38,20 @@ std::string list_revoking(const std::string& certificate_pem, const std::string&
   auto* end = reinterpret_cast<unsigned char*>(der.data());
   ::i2d_X509_CRL(list.get(), &end);
   return der;
+}
+
+std::string armoured(const std::string& label, const std::string& der) {
+  const std::string body = encode_base64(der);
+  std::string text = "-----BEGIN " + label + "-----\n";
+  for (std::size_t at = 0; at < body.size(); at += 64) text.append(body, at, 64).append("\n");
+  return text + "-----END " + label + "-----\n";
+}
+
+// What `openssl crl -text -noout` prints.
+std::string description_of(const std::string& list) {
+  const BioPtr bio(::BIO_new(::BIO_s_mem()));
+  ::X509_CRL_print(bio.get(), parse_crls(list).at(0).get());
+  return text_of(bio.get());
 }
 
 class TlsPolicyTest : public testing::Test {
@@ -76,15 +91,10 @@ TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
   EXPECT_EQ(parse_crls(list + list + "\r\n").size(), 2U);
   for (const std::string& rest : {"\n" + list, " " + list, std::string("x"), list.substr(1)})
     EXPECT_TRUE(parse_crls(list + rest).empty()) << rest.size();
-  const auto pem = [](const std::string& label, const std::string& der) {
-    const std::string body = encode_base64(der);
-    std::string text = "-----BEGIN " + label + "-----\n";
-    for (std::size_t at = 0; at < body.size(); at += 64) text.append(body, at, 64).append("\n");
-    return text + "-----END " + label + "-----\n";
-  };
-  EXPECT_EQ(parse_crls(own.certificate + pem("X509 CRL", list) + pem("CRL", list)).size(), 2U);
-  EXPECT_TRUE(parse_crls(pem("X509 CRL", list) + pem("PKCS7", "other")).empty());
-  const std::string block = pem("X509 CRL", list);
+  EXPECT_EQ(parse_crls(own.certificate + armoured("X509 CRL", list) + armoured("CRL", list)).size(),
+            2U);
+  EXPECT_TRUE(parse_crls(armoured("X509 CRL", list) + armoured("PKCS7", "other")).empty());
+  const std::string block = armoured("X509 CRL", list);
   const std::string body = block.substr(0, block.find("-----END")).substr(block.find('\n') + 1);
   for (const std::string& bare :
        {body, "\xef\xbb\xbf" + encode_base64(list) + "\r\n", body.substr(0, 60) + "\n",
@@ -93,6 +103,20 @@ TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
     EXPECT_TRUE(parse_crls(bare + block).empty()) << bare;
   }
   EXPECT_EQ(parse_crls("MIT office\n" + std::string(64, 'a') + "\n" + block).size(), 1U);
+}
+
+TEST_F(TlsPolicyTest, ADescribedRevocationMustBeInAList) {
+  const std::string first = list_revoking(own.certificate, own.key);
+  const std::string second = list_revoking(other.certificate, own.key);
+  const std::string described = description_of(first) + armoured("X509 CRL", first);
+  EXPECT_EQ(parse_crls(described).size(), 1U);
+  EXPECT_EQ(parse_crls(described + description_of(second) + armoured("X509 CRL", second)).size(),
+            2U);
+  EXPECT_TRUE(parse_crls(described + description_of(second)).empty());
+  std::string mismatched = description_of(second) + armoured("X509 CRL", first);
+  EXPECT_TRUE(parse_crls(mismatched).empty());
+  replace_all(mismatched, "\n", "\r\n");
+  EXPECT_TRUE(parse_crls(mismatched).empty());
 }
 
 TEST_F(TlsPolicyTest, OnlyTheNamesOfTheCertificateItselfCount) {
