@@ -52,9 +52,10 @@ inline constexpr Error error_corrupt{Code::corrupt, "etcdserver: corrupt cluster
 inline constexpr Error error_no_majority{Code::no_leader,
                                          "etcdserver: no leader: a majority of the voters does not "
                                          "answer: start the members that are down"};
-// A write that may be in a log, or is in all of them. The second: its leader was lost.
+// A write that may be in a log, or is in all of them. Only a member that has seen the leader
+// change or vanish may name it as the cause.
 inline constexpr Error error_timed_out{Code::timed_out, "etcdserver: request timed out"};
-inline constexpr Error error_unknown{
+inline constexpr Error error_leader_failed{
     Code::timed_out, "etcdserver: request timed out, possibly due to previous leader failure"};
 inline constexpr Error error_stopping{Code::shutting_down, "etcdserver: server stopped"};
 inline constexpr Error error_removed{

@@ -150,7 +150,7 @@ void RaftActor::on(StateInstalled&& message, Context& context) noexcept {
   installation_->in_state();
   // Whether what it covers took effect is not known, and must not be proposed again.
   proposals_.fail_covered(id);
-  feed_.installed(id.index, message.revision, error_unknown);
+  feed_.installed(id.index, message.revision, error_timed_out);
   reads_.freshness().applied(feed_.applied());
   consensus_.core->step(raft::SnapshotInstalled{installation_->meta()});
   if (mutant_active(Mutant::taken_over_before_reset)) return settle_installation({});

@@ -241,7 +241,8 @@ std::vector<Waiting> Proposals::take_committed(const std::vector<Entry>& entries
 Error Proposals::late_error(const Request& request) const noexcept {
   const bool led = parts_.consensus.soft.leader.value != 0;
   if (request.given != Term())
-    return led && request.given == parts_.consensus.soft.term ? error_timed_out : error_unknown;
+    return led && request.given == parts_.consensus.soft.term ? error_timed_out
+                                                              : error_leader_failed;
   if (led && parts_.admission.awaits_format(request.what.traits)) return error_older_member;
   return led && !parts_.place.leaves && !parts_.place.joins() ? error_late : error_no_leader;
 }
@@ -285,7 +286,7 @@ void Proposals::fail_all(const Error& certain) noexcept {
 
 void Proposals::fail_covered(LogId id) noexcept {
   own_.take_if([](const Request& request) { return request.given != Term(); },
-               [this](Request&& request) { fail(std::move(request), error_unknown); });
+               [this](Request&& request) { fail(std::move(request), error_timed_out); });
   applied_term_ = std::max(applied_term_, id.term);
 }
 

@@ -74,7 +74,7 @@ void Applier::on(ApplyCommitted&& message, Context&) noexcept {
   term_ = message.term;
   if (damaged_ || message.range.through <= store_->applied().index) {
     // A snapshot covers it, or will.
-    for (Waiting& waiting : message.waiting) waiting.responder.fail(error_unknown);
+    for (Waiting& waiting : message.waiting) waiting.responder.fail(error_timed_out);
     return;
   }
   ASPEN_ASSERT(committed_ <= message.range.through);
@@ -410,14 +410,14 @@ void Applier::stop_applying(const Error& for_reads) noexcept {
   ended_ = true;
   damaged_ = true;
   entries_.clear();
-  for (Waiting& waiting : std::exchange(waiting_, {})) waiting.responder.fail(error_unknown);
-  compactions_.fail(error_unknown);
+  for (Waiting& waiting : std::exchange(waiting_, {})) waiting.responder.fail(error_timed_out);
+  compactions_.fail(error_timed_out);
   for (ExecuteReads& asked : std::exchange(reads_, {})) {
     for (PendingRead& read : asked.reads) read.responder.fail(for_reads);
   }
   reads_waiting_ = 0;
   defragmenter_.fail(for_reads);
-  revocations_.fail(error_unknown);
+  revocations_.fail(error_timed_out);
 }
 
 }  // namespace aspen::replica

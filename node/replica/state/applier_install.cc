@@ -82,10 +82,10 @@ void Applier::skip_to_installed() noexcept {
   while (!entries_.empty() && entries_.front().id.index <= applied) entries_.pop_front();
   if (!entries_.empty() && entries_.front().id.index != applied + 1) entries_.clear();
   while (!waiting_.empty() && waiting_.front().index <= applied) {
-    waiting_.front().responder.fail(error_unknown);
+    waiting_.front().responder.fail(error_timed_out);
     waiting_.pop_front();
   }
-  compactions_.fail(error_unknown);
+  compactions_.fail(error_timed_out);
   revocations_.applied(*store_, header(term_));
   committed_ = std::max(committed_, applied);
   durable_ = std::max(durable_, applied);

@@ -14,7 +14,7 @@ constexpr Duration secure_wait_max = std::chrono::seconds(3);
 }  // namespace
 
 void Compactions::add(Waiting&& waiting, CommandReply&& reply, kv::Revision to_clean, Instant now) {
-  if (held_.size() >= limits::physical_waits_max) return waiting.responder.fail(error_unknown);
+  if (held_.size() >= limits::physical_waits_max) return waiting.responder.fail(error_timed_out);
   // Liveness: a member that cannot flush must not make the compaction time out.
   const Instant secure_by = now + std::min(secure_wait_max, (waiting.deadline - now) / 2);
   held_.push_back(

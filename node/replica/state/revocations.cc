@@ -9,7 +9,7 @@
 namespace aspen::replica {
 
 void Revocations::add(kv::LeaseId lease, CommandResponder&& responder) {
-  if (waiting_.size() >= limits::physical_waits_max) return responder.fail(error_unknown);
+  if (waiting_.size() >= limits::physical_waits_max) return responder.fail(error_timed_out);
   waiting_.emplace(lease, std::move(responder));
 }
 
@@ -26,7 +26,7 @@ void Revocations::applied(const kv::Store& store, const ReplyHeader& header) noe
 
 void Revocations::tick() noexcept {
   constexpr std::uint64_t idle_ticks_max = 300;  // 30 s
-  if (++idle_ticks_ == idle_ticks_max) fail(error_unknown);
+  if (++idle_ticks_ == idle_ticks_max) fail(error_timed_out);
 }
 
 void Revocations::fail(const Error& error) noexcept {

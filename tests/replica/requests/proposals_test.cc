@@ -151,7 +151,7 @@ TEST_F(ProposalsTest, AtTheDeadlineOnlyWhatALeaderHasMayStillTakeEffect) {
   const auto former_leader_has_it = put();
   pieces_.follow(3, 6);
   proposals_.expire(pieces_.in(seconds(1)));
-  EXPECT_EQ(former_leader_has_it.error(), error_unknown.what);
+  EXPECT_EQ(former_leader_has_it.error(), error_leader_failed.what);
 }
 
 TEST_F(ProposalsTest, WhatASnapshotCoversIsUnknownAndNeverProposedAgain) {
@@ -159,7 +159,7 @@ TEST_F(ProposalsTest, WhatASnapshotCoversIsUnknownAndNeverProposedAgain) {
   const auto answer = put();
   EXPECT_EQ(forwarded().term, Term(5));
   proposals_.fail_covered({Term(6), Index(100)});
-  EXPECT_EQ(answer.error(), error_unknown.what);
+  EXPECT_EQ(answer.error(), error_timed_out.what);
   proposals_.overtaken_by(Term(7));
   EXPECT_TRUE(pieces_.take_casts().empty());
 }

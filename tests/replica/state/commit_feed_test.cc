@@ -61,8 +61,8 @@ TEST(CommitFeed, ASnapshotEndsTheWaitForWhatItCovers) {
   CommitFeed feed;
   Answered<CommandReply> answer;
   feed.add(range(0, 2), waiter(1, answer), Term(1));
-  feed.installed(Index(9), 7, error_unknown);
-  EXPECT_EQ(answer.error(), error_unknown.what);
+  feed.installed(Index(9), 7, error_timed_out);
+  EXPECT_EQ(answer.error(), error_timed_out.what);
   EXPECT_FALSE(feed.next().has_value());
   EXPECT_EQ(feed.applied(), Index(9));
   EXPECT_EQ(feed.through(), Index(9));
