@@ -437,7 +437,7 @@ void RaftActor::every_tenth_tick() noexcept {
     look_after_state();
     free_disk_space();
     compact_history();
-    hand_overs_.hand_over_if_disk_is_slow();
+    hand_overs_.hand_over_if_disk_is_slow(options_.election_timeout);
     gauges_->proposals_pending.set(static_cast<double>(proposals_.pending()));
     gauges_->corrupt.set(place_.corrupt() ? 1 : 0);
     gauges_->nospace_alarm.set(any_raised(place_.alarms, kv::AlarmKind::no_space) ? 1 : 0);

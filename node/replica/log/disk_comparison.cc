@@ -63,11 +63,18 @@ std::optional<DiskTimes> DiskComparison::too_slow(Instant now) const noexcept {
   return is_slow(open.own, open.others) ? open : times_;
 }
 
+std::optional<DiskTimes> DiskComparison::hung(Instant now, Duration timeout) const noexcept {
+  if (!followed_ || !followed_->others || followed_->overdue < timeout) return std::nullopt;
+  const DiskTimes open{now - followed_->begun, *followed_->others};
+  return is_slow(open.own, open.others) ? std::optional(open) : std::nullopt;
+}
+
 void DiskComparison::advance(Instant now) noexcept {
   ASPEN_ASSERT(seen_ <= now);
   const Duration passed = std::min(now - seen_, tuning_.step_max);
   const Verdict verdict = in_force(now);
   seen_ = now;
+  if (followed_ && followed_->others) followed_->overdue += passed;
   if (verdict == Verdict::slow) {
     slow_for_ = std::min(slow_for_ + passed, tuning_.hand_over_after);
   } else if (verdict == Verdict::well) {

@@ -4,7 +4,7 @@
 //
 // One write at a time is followed, now and then. The verdict on it stands until the next one's, and
 // for a while without writes. Time under the verdict `slow` adds up, time under `well` is paid back
-// faster, so that neither a single stall nor a busy moment decides.
+// faster, so that neither a short stall nor a busy moment decides.
 //
 //   begin ──> others hold it ──> own disk holds it     slow if much later, else well
 //        └──> own disk holds it                        well
@@ -66,6 +66,9 @@ class DiskComparison {
 
   // Set while the own disk has been the slow one for long enough to hand over.
   [[nodiscard]] std::optional<DiskTimes> too_slow(Instant now) const noexcept;
+  // Set once the own disk has lacked, for `timeout` of this process's running time, a slow write
+  // that the others hold.
+  [[nodiscard]] std::optional<DiskTimes> hung(Instant now, Duration timeout) const noexcept;
   // The last hand-over is too new for another one.
   [[nodiscard]] bool calm(Instant now) const noexcept { return calm_until_ && now < *calm_until_; }
 
@@ -76,6 +79,7 @@ class DiskComparison {
     raft::IoId io;
     Instant begun;
     std::optional<Duration> others;
+    Duration overdue{};  // since the others hold it
   };
 
   void advance(Instant now) noexcept;

@@ -173,13 +173,14 @@ void HandOvers::note_others() noexcept {
   if (held >= *awaited) disks_.others_hold(parts_.consensus.now());
 }
 
-void HandOvers::hand_over_if_disk_is_slow() noexcept {
+void HandOvers::hand_over_if_disk_is_slow(Duration election_timeout) noexcept {
   const Instant now = parts_.consensus.now();
   disks_.tick(now);
-  const std::optional<DiskTimes> times = disks_.too_slow(now);
+  const std::optional<DiskTimes> hung = disks_.hung(now, election_timeout);
+  const std::optional<DiskTimes> times = hung ? hung : disks_.too_slow(now);
   parts_.disk_lag.set(times ? std::chrono::duration<double>(times->own - times->others).count()
                             : 0);
-  if (!times || disks_.calm(now) || !may_transfer() || sends_snapshot()) return;
+  if (!times || (!hung && disks_.calm(now)) || !may_transfer() || sends_snapshot()) return;
   begin(Cause::slow_disk, NodeId());
   disks_.handed_over(now);
   const NodeId to = parts_.consensus.core->metrics().transfer_to;

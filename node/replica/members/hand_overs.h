@@ -42,7 +42,9 @@ class HandOvers {
   // the only one that can lead: so it tries again and again, but ever less often, while nobody
   // takes over.
   void hand_over_if_unfit() noexcept;
-  void hand_over_if_disk_is_slow() noexcept;
+  // A disk that hangs for an election timeout stops all writes through this member, so that
+  // transfer does not wait for the pause after the last one.
+  void hand_over_if_disk_is_slow(Duration election_timeout) noexcept;
 
   // What the comparison of disks follows: a write that goes to the own disk, and what the others
   // have answered by the end of a turn.

@@ -85,6 +85,21 @@ TEST_F(HandOverTest, ALeaderWhoseOwnDiskIsTheSlowOneHandsOver) {
   EXPECT_TRUE(errors.empty()) << errors.front().what;
 }
 
+// Also a leader that has just taken over.
+TEST_F(HandOverTest, ALeaderWhoseDiskHangsHandsOverWithinTwoElectionTimeouts) {
+  std::size_t leader = first;
+  for (int round = 0; round < 2; ++round) {
+    cluster.at(leader).disk_latency = seconds(10);
+    const std::size_t client = (leader + 1) % 3;
+    ASSERT_TRUE(write_for(client, 2 * ReplicaOptions{}.election_timeout,
+                          [&] { return led_by_another(leader); }));
+    cluster.at(leader).disk_latency = {};
+    cluster.run_for(seconds(25));
+    leader = cluster.leader().value();
+  }
+  EXPECT_TRUE(errors.empty()) << errors.front().what;
+}
+
 TEST_F(HandOverTest, EqualSlownessEverywhereChangesNothing) {
   for (const auto& node : cluster.nodes) node->disk_latency = milliseconds(200);
   EXPECT_FALSE(write_for(first, seconds(40), [&] { return !leads(first); }));

@@ -79,6 +79,20 @@ TEST(DiskComparison, ADiskThatHangsIsTooSlowBeforeItsWriteEnds) {
   EXPECT_GT(leader.disks.too_slow(leader.now)->own, seconds(5));
 }
 
+TEST(DiskComparison, AWriteHangsOnceItIsATimeoutBehindTheOthers) {
+  const auto hangs = [](Duration others, Duration behind) {
+    Leader leader;
+    leader.disks.begin(Index(1), raft::IoId(1), leader.now);
+    leader.pass(others);
+    leader.hold_others();
+    leader.pass(behind);
+    return leader.disks.hung(leader.now, seconds(1)).has_value();
+  };
+  EXPECT_FALSE(hangs(milliseconds(3), milliseconds(900)));
+  EXPECT_TRUE(hangs(milliseconds(3), seconds(1)));
+  EXPECT_FALSE(hangs(seconds(3), seconds(2))) << "the others are slow too";
+}
+
 TEST(DiskComparison, OneStallAmongFastWritesDecidesNothing) {
   Leader leader;
   for (int i = 0; i < 20; ++i) {
@@ -111,6 +125,7 @@ TEST(DiskComparison, AProcessThatStoodStillProvesNothing) {
   leader.now += seconds(30);
   leader.disks.tick(leader.now);
   EXPECT_FALSE(leader.slow());
+  EXPECT_FALSE(leader.disks.hung(leader.now, seconds(1)).has_value());
 }
 
 TEST(DiskComparison, SlowTimesFarApartDoNotAddUp) {
