@@ -192,14 +192,22 @@ Records links_of(const aspen::v1::StateResponse& state) {
   return links;
 }
 
-std::vector<Cell> cells_of(const Row& row) {
+// A new learner knows its role only once it has the configuration, which may take a snapshot.
+std::string role_in(const Cluster& cluster, const Answer& answer) {
+  const aspen::v1::Member* listed =
+      cluster.newest == nullptr ? nullptr : find_member(*cluster.newest, answer.state->node_id());
+  const bool learns = listed != nullptr && listed->role() == aspen::v1::MEMBER_ROLE_LEARNER;
+  return learns ? "learner" : role_of(answer);
+}
+
+std::vector<Cell> cells_of(const Cluster& cluster, const Row& row) {
   const Answer* answer = row.answer;
   const bool reachable = answer != nullptr && answer->state.has_value();
   const bool measured = reachable && answer->metrics;
   return {row.name,
           row.node_id == 0 ? std::string("-") : to_hex(row.node_id),
           row.endpoint,
-          reachable ? role_of(*answer) : std::string("-"),
+          reachable ? role_in(cluster, *answer) : std::string("-"),
           std::uint64_t{reachable ? answer->state->term() : 0},
           std::uint64_t{measured ? answer->metrics->commit().index() : 0},
           std::uint64_t{measured ? answer->metrics->applied().index() : 0},
@@ -218,7 +226,7 @@ Report report_of(const Cluster& cluster, std::vector<Row> rows) {
   report.columns = {"name",      "node_id",      "endpoint",      "role",
                     "term",      "commit_index", "applied_index", "db_size_bytes",
                     "reachable", "links",        "condition"};
-  for (const Row& row : rows) report.rows.push_back(cells_of(row));
+  for (const Row& row : rows) report.rows.push_back(cells_of(cluster, row));
   return report;
 }
 

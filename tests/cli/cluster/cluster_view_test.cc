@@ -106,6 +106,14 @@ TEST(ClusterView, AMemberWaitsForItsSnapshotUntilItReportsProgress) {
   EXPECT_EQ(conditions(shown(answers)), (Conditions{{"n1", "ready"}, {"n2", "not ready: behind"}}));
 }
 
+TEST(ClusterView, ALearnerWithoutTheConfigurationIsNoFollower) {
+  std::vector<Answer> answers{answer(7, 1, 5, {1, 2}), answer(7, 2, 0, {})};
+  answers[1].state->set_raft_state(aspen::v1::RAFT_STATE_FOLLOWER);
+  EXPECT_EQ(shown(answers)["members"][1]["role"], "follower");
+  answers[0].state->mutable_members(1)->set_role(aspen::v1::MEMBER_ROLE_LEARNER);
+  EXPECT_EQ(shown(answers)["members"][1]["role"], "learner");
+}
+
 TEST(ClusterView, EveryMemberIsThere) {
   Answer first = answer(7, 1, 1, {1, 2});
   aspen::v1::Member never;
