@@ -38,6 +38,10 @@ inline constexpr IncidentRow incident_table[] = {
      "Most watches were from",
      "Look for a watch leak in that client, and limit it with `aspenctl role limit`. Or raise "
      "--memory-limit."},
+    {Incident::size_limit, "size_limit", "refused responses beyond its size limit",
+     "The last one was from",
+     "Let that client read fewer keys at a time. For an unsorted range, such as the list "
+     "of a Kubernetes API server, you can raise --memory-limit to eight times its size."},
     {Incident::overloaded, "overloaded", "refused requests because its memory or a queue was full",
      "The last one was from",
      "Find the heavy or stalled client with `aspenctl top`, and limit it. Or raise "

@@ -17,6 +17,7 @@ enum class Incident : std::uint8_t {
   connection_limit,
   stream_limit,
   watch_limit,
+  size_limit,
   overloaded,
   no_space,
   timeout,

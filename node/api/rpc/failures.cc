@@ -24,11 +24,12 @@ bool serves_applications(const pipeline::Operation& operation) noexcept {
 std::optional<Incident> incident_of(const pipeline::Operation& operation, const Error& error,
                                     Duration took) noexcept {
   if (error.code == Code::ok || auth::errors::is_limit(error) ||
-      error == kv::errors::response_too_large || error == kv::errors::change_too_large) {
+      error == kv::errors::change_too_large) {
     return std::nullopt;
   }
   if (error == too_many_streams) return Incident::stream_limit;
   if (!serves_applications(operation)) return std::nullopt;
+  if (error == kv::errors::response_too_large) return Incident::size_limit;
   if (error.code == Code::overloaded) return Incident::overloaded;
   if (error.code == Code::no_space) return Incident::no_space;
   // A stream or a lock lasts until its client leaves.

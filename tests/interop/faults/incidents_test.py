@@ -10,7 +10,7 @@ import signal
 import socket
 
 import search_path  # noqa: F401
-from auth_client import User, enable_auth
+from auth_client import User, enable_auth, prefix
 from client_memory_test import over_grpc
 from cluster import coded, http_get, wait_until
 from diagnose_test import diagnose, formed, names_first
@@ -62,6 +62,15 @@ def leaks():
             wait_until(lambda: cluster.aspenctl("status").returncode == 0, "the member answers")
             assert LEAKER not in json.dumps(diagnose(cluster, "--redact"))
             recovers(cluster)
+
+
+def a_response_beyond_the_size_limit():
+    with formed(1, "--memory-limit=256MiB") as (cluster, client):
+        for i in range(45):
+            assert client.put(f"large/{i}", "v" * 1_000_000) is None
+        assert "too large" in client.error("kv/range", **prefix("large/"), sort_order="DESCEND",
+                                           sort_target="MOD")
+        reports(cluster, "size_limit", "127.0.0.1")
 
 
 def an_alarm_that_a_client_raised():
@@ -156,8 +165,9 @@ def main():
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     skip_without("8192 open files" if files < 8192 else "")
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
-    run_cases((leaks, an_alarm_that_a_client_raised, hung_disks_of_an_idle_majority,
-               pauses_elections_and_restarts, quorum_loss_prevents_the_login,
+    run_cases((leaks, a_response_beyond_the_size_limit, an_alarm_that_a_client_raised,
+               hung_disks_of_an_idle_majority, pauses_elections_and_restarts,
+               quorum_loss_prevents_the_login,
                the_mistakes_and_limits_of_a_client_are_no_incidents))
 
 
