@@ -17,6 +17,7 @@
 #include "node/storage/data_directory/etcd_layout.h"
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
+#include "node/storage/data_directory/layout.h"
 #include "node/storage/data_directory/log_location.h"
 #include "node/storage/data_directory/recover.h"
 #include "node/storage/data_directory/small_file.h"
@@ -290,7 +291,7 @@ std::unique_ptr<StartFailure> Adoption::force_new_cluster() {
     return failed;
   }
   const bool interrupted = path_exists(config_.data_dir + "/" + data_directory::recovering_file);
-  if (remains->members.members.size() == 1 && !interrupted) return nullptr;
+  if (remains->members.members.size() == 1 && !interrupted) return failure_of(renew_token_key());
   // Safety: a flag that was left in the configuration must not split the cluster at a restart.
   if (!interrupted && path_exists(found_.root + forced_file)) {
     return std::make_unique<StartFailure>(StartFailure{
@@ -300,6 +301,18 @@ std::unique_ptr<StartFailure> Adoption::force_new_cluster() {
             found_.root + forced_file + " and start again"});
   }
   return recover(config_.data_dir, remains->cluster);
+}
+
+// Safety: a sole member needs no recovery, but its directory may be a copy of one that still runs.
+// The two must not accept each other's tokens.
+Result<void> Adoption::renew_token_key() {
+  ports_.log.warn("node",
+                  "this member is a cluster of one already; --force-new-cluster only replaces the "
+                  "key of its login tokens");
+  const Result<void> removed =
+      ports_.files.remove(config_.data_dir + "/" + data_directory::token_secrets_file);
+  if (!removed && removed.error().code != Code::not_found) return removed;
+  return ports_.files.sync_directory(config_.data_dir);
 }
 
 std::unique_ptr<StartFailure> Adoption::recover(const std::string& directory, ClusterId of) {

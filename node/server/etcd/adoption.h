@@ -54,6 +54,7 @@ class Adoption final : public SwitchHooks {
   [[nodiscard]] std::unique_ptr<StartFailure> create_self_signed();
   [[nodiscard]] std::unique_ptr<StartFailure> stage();
   [[nodiscard]] std::unique_ptr<StartFailure> force_new_cluster();
+  [[nodiscard]] Result<void> renew_token_key();
   [[nodiscard]] Result<void> record_force();
   [[nodiscard]] std::unique_ptr<StartFailure> recover(const std::string& directory, ClusterId of);
   [[nodiscard]] std::unique_ptr<StartFailure> failure_of(const Result<void>& result) const;

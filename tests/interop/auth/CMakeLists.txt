@@ -7,7 +7,7 @@ aspen_python_test(auth_backup_test LABEL interop EXTENDED NEEDS aspen-node aspen
 aspen_python_test(auth_unknown_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(auth_catch_up_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(auth_lifetime_test LABEL interop NEEDS aspen-node aspenctl)
-aspen_python_test(auth_token_test LABEL interop NEEDS aspen-node aspenctl)
+aspen_python_test(auth_token_test LABEL interop NEEDS aspen-node aspen-etcd aspenctl)
 aspen_python_test(auth_token_roll_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT auth_token_test.py roll)
 aspen_python_test(auth_restore_test LABEL interop EXTENDED NEEDS aspen-node aspen-etcd aspenctl)

@@ -10,7 +10,7 @@ import sys
 
 import search_path  # noqa: F401
 from auth_client import BAD_TOKEN, User, enable_auth
-from cluster import Cluster, wait_until
+from cluster import Cluster, EtcdCluster, wait_until
 import releases
 from verdict import run_main, skip_without
 
@@ -82,6 +82,26 @@ def a_recovered_copy_has_its_own_key():
         assert cloned.at(original.client[0]).get("k") == BAD_TOKEN
 
 
+def a_forced_copy_of_a_sole_member_has_its_own_key():
+    options = {"binary": os.path.join(os.environ["ASPEN_BIN"], "aspen-etcd"), "flags": FLAGS}
+    with EtcdCluster.formed(1, **options) as original, EtcdCluster(1, **options) as clone:
+        enable_auth(original)
+        original.terminate(0)
+        clone.flags.append("--force-new-cluster")
+        # The second copy is of a member whose last start had the flag too.
+        for flags in ([], ["--force-new-cluster"]):
+            original.flags += flags
+            original.start_ready(0)
+            root = User(original.client[0]).login("root")
+            original.terminate(0)
+            shutil.rmtree(clone.data_dir(0))
+            shutil.copytree(original.data_dir(0), clone.data_dir(0))
+            clone.start_ready(0)
+            assert root.at(clone.client[0]).get("k") == BAD_TOKEN
+            works_on(clone, User(clone.client[0]).login("root"), [0])
+            clone.terminate(0)
+
+
 def roll():
     skip_without(releases.missing(PREVIOUS))
     with Cluster(3, flags=FLAGS) as cluster:
@@ -119,6 +139,7 @@ def main():
         return roll()
     a_token_works_on_all_members_and_is_in_no_snapshot()
     a_recovered_copy_has_its_own_key()
+    a_forced_copy_of_a_sole_member_has_its_own_key()
 
 
 if __name__ == "__main__":
