@@ -39,7 +39,8 @@ void offer_listen_host(platform::Settings& settings) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   for (const auto& [key, port] :
        {std::pair("listen-client", "2379"), {"listen-peer", "2380"}, {"listen-http", "2381"}}) {
-    settings.offer(key, {WrittenAddress{Scheme::none, host, port}.text(), "--listen-host"});
+    settings.offer(key, {WrittenAddress{Scheme::none, host, port}.text(),
+                         std::string("--listen-host implies --") + key});
   }
 }
 

@@ -42,6 +42,8 @@ TEST(Exposure, TheHostCountsForPortsWithoutAnAddress) {
   EXPECT_EQ(with("--listen-client=127.0.0.1:1", {"ASPEN_LISTEN_HOST=*"}),
             "127.0.0.1:1 :2380 :2381");
   EXPECT_TRUE(with("--listen-host=10.0.0.1:2379").starts_with("aspen-node: --listen-host"));
+  EXPECT_TRUE(named_node({"--listen-host=*"})
+                  .text.starts_with("aspen-node: --listen-host implies --listen-peer ':2380': "));
 }
 
 TEST(Exposure, APeerPortBeyondLoopbackNeedsACredentialOrConsent) {
