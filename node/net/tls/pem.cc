@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <span>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -18,6 +19,7 @@ namespace {
 
 constexpr std::string_view begin_mark = "-----BEGIN ";
 constexpr std::string_view end_mark = "-----END ";
+constexpr std::string_view line_padding = " \t\r\xef\xbb\xbf";
 constexpr std::size_t label_bytes_max = 64;  // in a message
 
 // One object of a file. DER has no label.
@@ -79,7 +81,7 @@ bool has_bare_base64(std::string_view text) {
   constexpr std::string_view hex_digits = alphabet.substr(0, 22);
   bool in_block = false;
   for (const auto each : std::views::split(text, '\n')) {
-    const std::string_view line = trimmed(std::string_view(each), " \t\r\xef\xbb\xbf");
+    const std::string_view line = trimmed(std::string_view(each), line_padding);
     in_block = line.contains(begin_mark) || (in_block && !line.contains(end_mark));
     const bool encoded = line.find_first_not_of(alphabet) == line.npos &&
                          line.find_first_not_of(hex_digits) != line.npos;
@@ -88,20 +90,29 @@ bool has_bare_base64(std::string_view text) {
   return false;
 }
 
-// The output of `openssl crl -text` is a comment too, unless it describes a revocation that no
-// list has: the member would then admit a certificate that the file shows as revoked.
-bool describes_unlisted_revocation(std::string_view text, const std::vector<CrlPtr>& lists) {
-  const std::vector<std::string_view> lines = split_at(text, "\n");
-  for (const auto& [entry, next] : std::views::pairwise(lines)) {
-    if (!trimmed(next).starts_with("Revocation Date:")) continue;
-    const std::string number = "0x" + std::string(trimmed(split_at(entry, ":").back()));
-    const std::unique_ptr<ASN1_INTEGER, FreedBy<&::ASN1_INTEGER_free>> serial(
-        ::s2i_ASN1_INTEGER(nullptr, number.c_str()));
-    ::ERR_clear_error();
-    const auto has_it = [&serial](const CrlPtr& list) {
-      return ::X509_CRL_get0_by_serial(list.get(), nullptr, serial.get()) != 0;
+std::string signature_of(const CrlPtr& list) {
+  const ASN1_BIT_STRING* signature = nullptr;
+  ::X509_CRL_get0_signature(list.get(), &signature, nullptr);
+  return hex_digits(std::span(::ASN1_STRING_get0_data(signature),
+                              static_cast<std::size_t>(::ASN1_STRING_length(signature))));
+}
+
+// The output of `openssl crl -text` is a comment only if the file has the list that it describes.
+// Otherwise the member would admit certificates that the file shows as revoked. A description ends
+// with the signature, which identifies its list.
+bool describes_missing_list(std::string_view text, const std::vector<CrlPtr>& lists) {
+  std::vector<std::string> descriptions;
+  for (const std::string_view each : split_at(text, "\n")) {
+    const std::string_view line = trimmed(each, line_padding);
+    if (line == "Certificate Revocation List (CRL):") descriptions.emplace_back();
+    if (!descriptions.empty()) descriptions.back() += line;
+  }
+  for (std::string& description : descriptions) {
+    std::erase(description, ':');
+    const auto is_described = [&description](const CrlPtr& list) {
+      return description.contains(signature_of(list));
     };
-    if (serial == nullptr || std::ranges::none_of(lists, has_it)) return true;
+    if (std::ranges::none_of(lists, is_described)) return true;
   }
   return false;
 }
@@ -198,7 +209,7 @@ std::vector<CrlPtr> parse_crls(std::string_view content) {
     ::ERR_clear_error();
   }
   if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; }) ||
-      describes_unlisted_revocation(content, lists))
+      describes_missing_list(content, lists))
     lists.clear();
   return lists;
 }

@@ -105,7 +105,7 @@ TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
   EXPECT_EQ(parse_crls("MIT office\n" + std::string(64, 'a') + "\n" + block).size(), 1U);
 }
 
-TEST_F(TlsPolicyTest, ADescribedRevocationMustBeInAList) {
+TEST_F(TlsPolicyTest, ADescribedListMustBeInTheFile) {
   const std::string first = list_revoking(own.certificate, own.key);
   const std::string second = list_revoking(other.certificate, own.key);
   const std::string described = description_of(first) + armoured("X509 CRL", first);
@@ -113,6 +113,8 @@ TEST_F(TlsPolicyTest, ADescribedRevocationMustBeInAList) {
   EXPECT_EQ(parse_crls(described + description_of(second) + armoured("X509 CRL", second)).size(),
             2U);
   EXPECT_TRUE(parse_crls(described + description_of(second)).empty());
+  const std::string same_serial = list_revoking(own.certificate, other.key);
+  EXPECT_TRUE(parse_crls(described + description_of(same_serial)).empty());
   std::string mismatched = description_of(second) + armoured("X509 CRL", first);
   EXPECT_TRUE(parse_crls(mismatched).empty());
   replace_all(mismatched, "\n", "\r\n");
