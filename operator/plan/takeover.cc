@@ -181,13 +181,18 @@ TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<Take
     if (closed) plan.step = TakeoverStep::open_target;
     return plan;
   }
-  if (target == MigrationTarget::open && plan.record.read_only)
+  const std::string& version = cluster.status.version;
+  const bool can_fence = !version.empty() && !lacks_import_fence(version);
+  // Safety: such members are initialized read-only for a migration. If they are open before it has
+  // begun, the field was absent at that moment, and clients may have written.
+  const bool expects_closed =
+      plan.record.read_only || (can_fence && plan.record.phase == TakeoverPhase::pending);
+  if (target == MigrationTarget::open && expects_closed)
     return abandon(cluster, job, target,
                    "the cluster was opened to writes, or downgraded, before the cutover");
   // Of a migration that began with members of 0.5.0, once they are upgraded.
-  const std::string& version = cluster.status.version;
   const bool ends = job && (job->over || cluster.spec.etcd->switches);
-  const bool upgraded = !version.empty() && !lacks_import_fence(version) && !ends;
+  const bool upgraded = can_fence && !ends;
   if (target == MigrationTarget::awaiting || (!closed && upgraded)) {
     plan.step = TakeoverStep::close_target;
     return plan;

@@ -155,6 +155,18 @@ TEST_F(MigrationReconcilerTest, RemovingTheFieldRightAfterInitOpensTheCluster) {
   EXPECT_EQ(world_.nodes.changes, (std::vector<std::string>{"claim", "open"}));
 }
 
+TEST_F(MigrationReconcilerTest, AClusterThatWasInitializedWithoutTheFieldIsNotWrittenOver) {
+  ask(wish);
+  EXPECT_EQ(reconcile(), "Pending");
+  world_.form(1);
+  world_.nodes.target = api::MigrationTarget::open;
+  upgrade();
+  ask(wish);
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_TRUE(world_.nodes.changes.empty());
+  EXPECT_TRUE(job().is_null());
+}
+
 TEST_F(MigrationReconcilerTest, AClusterThatWasOpenedIsNeverWrittenOverAgain) {
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
   world_.nodes.target = api::MigrationTarget::open;
