@@ -238,7 +238,8 @@ void SmallDisks::disturb() {
 }
 
 void SmallDisks::compact() {
-  expect_success("a compaction", kv::CompactRequest{world_.history().newest(), true});
+  const kv::Revision newest = std::max(world_.history().newest(), *acknowledged_);
+  expect_success("a compaction", kv::CompactRequest{newest, true});
 }
 
 // ---- the full cluster
@@ -318,7 +319,9 @@ SmallDisks::Outcome SmallDisks::submit(std::size_t member, Request request) {
     return std::make_shared<std::optional<Code>>(Code::unavailable);
   world_.host(member).pipeline().submit(
       std::move(request), {world_.sim().now() + to_duration(request_timeout)},
-      [outcome](Result<pipeline::Reply<typename Request::Response>>&& reply) {
+      [outcome,
+       acknowledged = acknowledged_](Result<pipeline::Reply<typename Request::Response>>&& reply) {
+        if (reply) *acknowledged = std::max(*acknowledged, reply->header.revision);
         *outcome = reply ? Code::ok : reply.error().code;
       });
   return outcome;

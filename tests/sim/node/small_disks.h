@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "node/base/error.h"
+#include "node/kv/types.h"
 #include "tests/sim/dice.h"
 #include "tests/sim/node/plan.h"
 
@@ -81,6 +82,8 @@ class SmallDisks {
   std::vector<std::uint64_t> added_;  // the size of each value that fill() has tried to put
   std::uint64_t state_peak_bytes_ = 0;
   Time answered_at_ = 0;  // the last put that was stored or refused
+  // The newest revision in a reply. The history may see it one step later.
+  std::shared_ptr<kv::Revision> acknowledged_ = std::make_shared<kv::Revision>(0);
 };
 
 }  // namespace aspen::sim::node
