@@ -17,7 +17,7 @@ from aspenctl import expect
 from auth_client import NO_LOGIN, User, enable_auth
 from auth_test import ctl, login
 from cluster import Cluster, http_get, wait_until
-from damage_test import flip_in_state
+from damage_test import damage_the_manifest
 from gateway_client import coded
 from verdict import run_main
 
@@ -141,7 +141,7 @@ def without_a_quorum(cluster, file):
             return False
         walk(cluster, 1, "being repaired", corrupt=True)
         return True
-    flip_in_state(cluster, 1, "MANIFEST-*")
+    damage_the_manifest(cluster, 1)
     wait_until(walk_in_repair, "the repair has begun")
     cluster.kill(1)
 

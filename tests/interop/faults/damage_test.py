@@ -179,11 +179,32 @@ class Writer(threading.Thread):
                 pass
 
 
-def flip_in_state(cluster, member, pattern):
+def largest_in_state(cluster, member, pattern):
     files = glob.glob(os.path.join(cluster.data_dir(member), "state", "db*", pattern))
-    path = max(files, key=os.path.getsize)
-    flip(path, os.path.getsize(path) // 2 if pattern == "*.sst" else 10, 4)
-    return os.path.basename(path)
+    return max(files, key=os.path.getsize)
+
+
+def damage_the_manifest(cluster, member):
+    manifest = largest_in_state(cluster, member, "MANIFEST-*")
+    flip(manifest, 10, 4)
+    return os.path.basename(manifest)
+
+
+def damage_the_table_of_keys(cluster, member):
+    """Its name, once the member has noticed. After a restart the member may still have to write
+    that table, or may replace it with what it read before the flip."""
+    flipped = ""
+
+    def noticed():
+        nonlocal flipped
+        if flipped and os.path.basename(flipped) in cluster.log(member):
+            return flipped
+        table = largest_in_state(cluster, member, "*.sst")
+        if not os.path.exists(flipped) and os.path.getsize(table) > 100_000:
+            flip(table, os.path.getsize(table) // 2, 4)
+            flipped = table
+        return None
+    return os.path.basename(clusters.wait_until(noticed, "the damage is noticed", REPAIR_S))
 
 
 def await_repair(cluster, member, file):
@@ -191,7 +212,11 @@ def await_repair(cluster, member, file):
         metrics = clusters.http_get(cluster.http[member], "/metrics")[1]
         alarms = GatewayClient(cluster.client[member]).call("maintenance/alarm").get("alarms")
         return "aspen_state_repairs_total 1" in metrics and cluster.ready(member) and not alarms
-    clusters.wait_until(whole, f"{cluster.name(member)} is whole again", REPAIR_S)
+    try:
+        clusters.wait_until(whole, f"{cluster.name(member)} is whole again", REPAIR_S)
+    except clusters.ClusterError:
+        print(*(cluster.log(i) for i in range(len(cluster))), sep="\n")
+        raise
     assert file in cluster.log(member), cluster.log(member)
 
 
@@ -210,7 +235,7 @@ def repair():
         # A state that cannot be opened.
         first = (cluster.wait_leader() + 1) % 3
         cluster.terminate(first)
-        file = flip_in_state(cluster, first, "MANIFEST-*")
+        file = damage_the_manifest(cluster, first)
         cluster.start(first)
         await_repair(cluster, first, file)
 
@@ -221,7 +246,7 @@ def repair():
         cluster.wait_ready()
         clusters.wait_until(lambda: cluster.leader() == second or cluster.aspenctl(
             "cluster", "transfer-leader", cluster.name(second)).returncode == 0, "it leads")
-        await_repair(cluster, second, flip_in_state(cluster, second, "*.sst"))
+        await_repair(cluster, second, damage_the_table_of_keys(cluster, second))
 
         writer.done.set()
         writer.join()
