@@ -126,8 +126,7 @@ class CutOff : public testing::TestWithParam<Cut> {
   }
   static bool is_unknown(const Answer& answer) {
     return answer.status.error_code() == grpc::StatusCode::UNAVAILABLE &&
-           answer.status.error_message() ==
-               "etcdserver: request timed out, possibly due to previous leader failure";
+           answer.status.error_message().starts_with("etcdserver: request timed out");
   }
   // What those are told who wait for a leader as long as the node lets them.
   void expect_patient_clients_told(std::size_t cut_off, std::future<Answer>& under_way) {
@@ -141,6 +140,7 @@ class CutOff : public testing::TestWithParam<Cut> {
     expect_no_leader(later_read.get(), "a read that waits");
     const Answer lost = under_way.get();
     EXPECT_TRUE(is_unknown(lost));
+    EXPECT_TRUE(lost.status.error_message().ends_with("previous leader failure"));
     fmt::print("  a write that was under way: {}\n", text_of(lost));
   }
 
