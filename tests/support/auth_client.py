@@ -1,6 +1,8 @@
 """Requests to the JSON gateway as a user, with refusals as values, and a cluster with users."""
+import http.client
 import json
 import queue
+import socket
 import threading
 import urllib.error
 import urllib.request
@@ -92,6 +94,27 @@ class User:
         """It may read and write NAME/."""
         self.add_user(name, {"permType": "READWRITE", **prefix(name + "/")})
         return self.login(name)
+
+
+class Stream:
+    """A stream of the JSON gateway that takes one request after another."""
+
+    def __init__(self, user, path):
+        self.link = socket.create_connection(tuple(user.address.split(":")), 60)
+        self.link.sendall(f"POST /v3/{path} HTTP/1.1\r\nHost: aspen\r\nAuthorization: {user.token}"
+                          "\r\nTransfer-Encoding: chunked\r\n\r\n".encode())
+        self.response = http.client.HTTPResponse(self.link)
+
+    def next(self):
+        self.response.begin()
+        return self.response.readline().decode()
+
+    def accepts(self, request):
+        line = json.dumps(request).encode() + b"\n"
+        self.link.sendall(b"%x\r\n%s\r\n" % (len(line), line))
+        answer = self.next()
+        assert BAD_TOKEN in answer or ('"result"' in answer and "cancel" not in answer), answer
+        return BAD_TOKEN not in answer
 
 
 def enable_auth(cluster):

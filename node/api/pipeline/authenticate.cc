@@ -50,19 +50,15 @@ Result<Login> bind_to_user(const Login& login, const auth::Policy& policy) {
   return Login{std::make_shared<auth::Caller>(caller), login.expires, login.auth_revision};
 }
 
-// A token that the policy's key signed during a rolling upgrade outlives the upgrade on the members
-// that have seen it, because a stream cannot change its token.
-bool outlasts_upgrade(const Security& security, TokenUses& uses, std::string_view token,
-                      const TokenClaims& claims) {
-  if (security.token_keys->policy_key_signs()) {
-    static_cast<void>(uses.extend(token, claims.expires, security.clock->wall()));
-    return true;
-  }
-  return uses.contains(token);
+// Safety: backups contain the policy's key, so its tokens start calls only during a rolling
+// upgrade. A stream that was opened then continues, because it cannot change its token.
+bool accepts_policy_key(const Security& security, const RequestContext& context) {
+  return context.began_by_policy_key ||
+         (security.token_keys != nullptr && security.token_keys->policy_key_signs());
 }
 
 // A null caller: auth is disabled, so the token is ignored, as in etcd.
-Result<Login> verify_token(const Security& security, TokenUses& uses, std::string_view token,
+Result<Login> verify_token(const Security& security, std::string_view token,
                            const RequestContext& context) {
   if (const std::optional<ParsedToken> parsed = parse_token(token)) {
     const TokenClaims& claims = parsed->claims;
@@ -73,13 +69,14 @@ Result<Login> verify_token(const Security& security, TokenUses& uses, std::strin
     if (behind && !probes && !confirmed(context)) return tl::unexpected(needs_refresh);
     if (!policy->enabled()) return Login{};
     const std::string& key = policy->settings().token_key;
-    const bool genuine =
-        security.token_keys != nullptr &&
-        (security.token_keys->verifies(*parsed, key) ||
-         (parsed->is_signed_by(key) && outlasts_upgrade(security, uses, token, claims)));
-    if (!genuine) return fail(Code::unauthenticated, "the token was not signed by this cluster");
+    const TokenKeys* const keys = security.token_keys;
+    const bool by_secret = keys != nullptr && keys->verifies(*parsed, key);
+    if (!by_secret && !(accepts_policy_key(security, context) && parsed->is_signed_by(key)))
+      return fail(Code::unauthenticated, "the token was not signed by this cluster");
     const auth::Caller caller{false, claims.user, claims.password_revision};
-    return Login{std::make_shared<auth::Caller>(caller), claims.expires};
+    return Login{.caller = std::make_shared<auth::Caller>(caller),
+                 .expires = claims.expires,
+                 .by_policy_key = !by_secret};
   }
   if (context.policy == nullptr) return Login{};
   if (token.size() > limits::token_bytes_max) return tl::unexpected(token_too_large);
@@ -98,9 +95,10 @@ Result<auth::CallerPtr> by_token(const Security& security, TokenUses& uses, Requ
   const WallTime now = security.clock->wall();
   const bool cached = context.policy != nullptr && known.login.caller != nullptr &&
                       known.token == token && !known.login.outdated() &&
+                      !known.login.by_policy_key &&
                       known.token_key == context.policy->settings().token_key;
   if (!cached) {
-    Result<Login> login = verify_token(security, uses, token, context);
+    Result<Login> login = verify_token(security, token, context);
     if (!login) return tl::unexpected(login.error());
     if (login->caller == nullptr || context.policy == nullptr) return login->caller;
     const bool repeated = std::exchange(known.token, token) == token;
@@ -111,6 +109,7 @@ Result<auth::CallerPtr> by_token(const Security& security, TokenUses& uses, Requ
       known.unaudited = known.login.auth_revision == 0 ? "oidc" : "jwt";
   }
   context.bearer = known.bearer;
+  context.began_by_policy_key = known.login.by_policy_key;
   WallTime& expires = known.login.expires;
   const bool own = known.login.caller->password_revision != 0 && known.login.auth_revision == 0;
   if (own && (expires + extension_step).ns < (now + security.token_ttl).ns) {

@@ -28,6 +28,7 @@ struct Login {
   std::uint64_t auth_revision = 0;  // that a JWT in etcd's format was issued at; 0 for other logins
   // Expires when the issuer's keys are replaced: then the token must be verified again.
   std::optional<std::weak_ptr<const void>> issuer_keys{};
+  bool by_policy_key = false;  // see TokenKeys::policy_key_signs()
 
   [[nodiscard]] bool outdated() const noexcept { return issuer_keys && issuer_keys->expired(); }
 };
@@ -77,6 +78,7 @@ struct RequestContext {
   auth::PolicyPtr policy{};                       // null while auth is disabled
   bool policy_known = true;                       // known_policy.h
   ConnectionLogin* connection = nullptr;          // during Pipeline::start_call()
+  bool began_by_policy_key = false;               // Login::by_policy_key at the start of the call
   bool refreshed = false;                         // see Pipeline::refresh()
   Error unconfirmed{};                            // why that refresh has failed
   std::shared_ptr<const Result<Login>> bearer{};  // the identity provider's verdict on the token

@@ -34,12 +34,6 @@ class TokenUses {
     return recent_[id] = now + ttl_;
   }
 
-  [[nodiscard]] bool contains(std::string_view token) {
-    const crypto::Digest id = crypto::sha256(token);
-    const std::lock_guard lock(mutex_);
-    return recent_.contains(id) || older_.contains(id);
-  }
-
  private:
   static constexpr std::size_t generation_max = 32'768;
 

@@ -2,41 +2,18 @@
 """How long a login lasts on streams and connections, and what the client port's pages show."""
 import contextlib
 import http.client
-import json
-import socket
 import tempfile
 import time
 
 import search_path  # noqa: F401
 from aspenctl import expect
-from auth_client import BAD_TOKEN, User, enable_auth, prefix
+from auth_client import BAD_TOKEN, Stream, User, enable_auth, prefix
 from auth_oidc_test import Key, serve
 from auth_test import ctl
 from cluster import Cluster, free_ports, http_get, wait_until
 from verdict import run_main
 
 WATCH = {"create_request": prefix("a/")}
-
-
-class Stream:
-    """A stream of the JSON gateway that takes one request after another."""
-
-    def __init__(self, user, path):
-        self.link = socket.create_connection(tuple(user.address.split(":")), 60)
-        self.link.sendall(f"POST /v3/{path} HTTP/1.1\r\nHost: aspen\r\nAuthorization: {user.token}"
-                          "\r\nTransfer-Encoding: chunked\r\n\r\n".encode())
-        self.response = http.client.HTTPResponse(self.link)
-
-    def next(self):
-        self.response.begin()
-        return self.response.readline().decode()
-
-    def accepts(self, request):
-        line = json.dumps(request).encode() + b"\n"
-        self.link.sendall(b"%x\r\n%s\r\n" % (len(line), line))
-        answer = self.next()
-        assert BAD_TOKEN in answer or ('"result"' in answer and "cancel" not in answer), answer
-        return BAD_TOKEN not in answer
 
 
 def page(connection, path, token=None):

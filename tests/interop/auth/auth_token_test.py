@@ -2,20 +2,24 @@
 """A login token works on every member of the cluster that issued it, and nowhere else. No backup
 lets its reader sign one. With `roll`: also after a rolling upgrade from 0.5.0, and back."""
 import base64
+import contextlib
 import hmac
+import http.client
+import json
 import os
 import pathlib
 import shutil
 import sys
 
 import search_path  # noqa: F401
-from auth_client import BAD_TOKEN, User, enable_auth
+from auth_client import BAD_TOKEN, Stream, User, enable_auth, prefix
 from cluster import Cluster, EtcdCluster, wait_until
 import releases
 from verdict import run_main, skip_without
 
 FLAGS = ["--bcrypt-cost", "4"]
 PREVIOUS = "edc860c"
+WATCH = {"create_request": prefix("k")}
 
 
 def parts(token):
@@ -41,6 +45,14 @@ def saved_snapshot(cluster, root):
 def works_on(cluster, user, members):
     for i in members:
         wait_until(lambda i=i: user.at(cluster.client[i]).get("k") is None, f"n{i + 1} accepts it")
+
+
+def read_status(connection, user):
+    connection.request("POST", "/v3/kv/range", json.dumps(prefix("k")),
+                       {"Authorization": user.token})
+    answer = connection.getresponse()
+    answer.read()
+    return answer.status
 
 
 def a_token_works_on_all_members_and_is_in_no_snapshot():
@@ -124,8 +136,15 @@ def roll():
         for i in (0, 1):
             replace(i, None)
             works_on(cluster, root, range(3))
-        replace(2, None)
-        works_on(cluster, root, (0, 1))
+        stream = Stream(root, "watch")
+        assert stream.accepts(WATCH)
+        with contextlib.closing(http.client.HTTPConnection(root.address, timeout=60)) as kept:
+            assert read_status(kept, root) == 200
+            replace(2, None)
+            assert read_status(kept, root) == 401, "a connection that used the former key"
+        assert stream.accepts(WATCH), "a stream cannot change its token"
+        for address in cluster.client:
+            assert root.at(address).get("k") == BAD_TOKEN
         claims = parts(root.login("root").token)[0]
         forged = base64.b64encode(claims + hmac.digest(leaked, claims, "sha256")).decode()
         for address in cluster.client:
