@@ -57,10 +57,10 @@ using StatusOf = std::function<Status(const Error&)>;
 // its watches for good.
 [[nodiscard]] Status resumable(Status status);
 
-// For a write that any member takes and this one refuses for a reason of its own: what makes etcd's
-// client for Go try the next endpoint. It repeats writes only where it had no connection, and knows
-// that by the text alone, so the text cannot include the reason. Empty for other errors; other
-// clients get the reason.
+// For a write or a login that this member refuses and another may take: what makes etcd's client
+// for Go try the next endpoint. It repeats these only where it had no connection, and knows that by
+// the text alone, so the text cannot include the reason. Empty for other errors; other clients get
+// the reason.
 [[nodiscard]] std::optional<Status> elsewhere_status(const Error& error);
 
 // For aspen.v1: the same codes, except that an unknown outcome is UNKNOWN, so that no client takes

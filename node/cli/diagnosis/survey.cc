@@ -108,6 +108,9 @@ class Surveyor {
       replace_all(label, "\"", "\\\"");
       survey_.members.back().learner = member.role() == v1::MEMBER_ROLE_LEARNER &&
                                        member.outgoing_role() != v1::MEMBER_ROLE_VOTER;
+      // A new learner does not know its role before it has a snapshot.
+      if (answer != answers_.end() && survey_.members.back().learner)
+        survey_.members.back().role = "learner";
       survey_.members.back().peer_label = "peer=\"" + label + "\"";
     }
     for (const Answer& answer : answers_) {
