@@ -235,8 +235,8 @@ void Errands::look_after_takeover(const api::Cluster& seen) {
 void Errands::take(TakeoverStep step, std::uint64_t version, bool read_only) {
   using enum api::MigrationTarget;
   if (step == TakeoverStep::close_target || step == TakeoverStep::open_target) {
-    const bool closes = step == TakeoverStep::close_target;
-    if (target_ == (closes ? awaiting : closed)) target_ = closes ? closed : open;
+    if (step == TakeoverStep::close_target) target_ = closed;
+    if (step == TakeoverStep::open_target && target_ == closed) target_ = open;
     return;
   }
   if (step == TakeoverStep::make_job && !import_) {  // otherwise the name is taken
