@@ -119,15 +119,17 @@ void QuorumSpace::judge() {
     const std::optional<wire::SpaceReport> report = report_of(voter);
     return report ? limit_of(*report) : UINT64_MAX;
   };
-  // A new leader takes every member for active. A full voter must not stand in for a dead one.
-  const bool any_full = std::ranges::any_of(memory_.reports, [](const auto& each) {
-    return each.second.report.level != SpaceLevel::available;
-  });
-  const auto counted = [&](NodeId voter) {
-    const bool unproven = any_full && std::ranges::any_of(peers, [voter](const auto& peer) {
-                            return peer.peer.id == voter && peer.match == Index();
-                          });
-    return can_store(voter) && !unproven ? limit(voter) : 0;
+  // A new leader takes every member for active. A voter that has acknowledged nothing may be dead,
+  // and then the quorum needs the member with the least space.
+  std::uint64_t least = UINT64_MAX;
+  for (const auto& [id, received] : memory_.reports)
+    least = std::min(least, received.report.level == SpaceLevel::available ? limit(id) : 0);
+  const auto counted = [&](NodeId voter) -> std::uint64_t {
+    if (!can_store(voter)) return 0;
+    const bool unproven = std::ranges::any_of(peers, [voter](const auto& peer) {
+      return peer.peer.id == voter && peer.match == Index();
+    });
+    return unproven ? least : limit(voter);
   };
   // Without a quorum that answers, the lack of space is not what stops the put.
   limit_bytes_ = std::min(limit(self_), stores ? quorum.reached(counted) : UINT64_MAX);

@@ -54,6 +54,14 @@ TEST_F(QuorumSpaceTest, AFullVoterDoesNotStandInForOneThatHasNotAnsweredThisLead
   EXPECT_EQ(space.verdict(), Verdict::wait);
 }
 
+TEST_F(QuorumSpaceTest, AVoterThatHasNotAnsweredThisLeaderDoesNotHideANearlyFullOne) {
+  says(3, Level::available, 1000);
+  space.admitted(999);
+  EXPECT_EQ(space.verdict(), Verdict::admit);
+  space.admitted(1);
+  EXPECT_EQ(space.verdict(), Verdict::wait);
+}
+
 TEST_F(QuorumSpaceTest, AMemberThatDoesNotReportNeitherBlocksNorTakesOver) {
   says(2, Level::full);
   EXPECT_EQ(space.verdict(), Verdict::admit);
