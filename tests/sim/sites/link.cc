@@ -19,18 +19,6 @@ namespace {
 
 using Got = client::WatchStream::Got;
 
-std::string path_of(const client::Transport::Message& request) {
-  const auto* type = static_cast<const google::protobuf::Message&>(request).GetDescriptor();
-  for (int i = 0; i < type->file()->service_count(); ++i) {
-    const auto& service = *type->file()->service(i);
-    for (int j = 0; j < service.method_count(); ++j) {
-      if (service.method(j)->input_type() == type)
-        return "/" + service.full_name() + "/" + service.method(j)->name();
-    }
-  }
-  ASPEN_UNREACHABLE();
-}
-
 client::Outcome<void> lost(client::Conclusion conclusion, rpc::StatusCode status,
                            const std::string& endpoint) {
   return tl::unexpected(client::Failure{conclusion, rpc::code_name(status), endpoint, Code::ok,
@@ -85,8 +73,8 @@ void Exchange::carry(Time& arrival, std::function<void()> arrive) {
 }
 
 void Exchange::send(const client::Transport::Message& request) {
-  carry(request_arrival_,
-        [this, path = path_of(request), text = request.SerializeAsString()] { serve(path, text); });
+  carry(request_arrival_, [this, path = client::method_path(request),
+                           text = request.SerializeAsString()] { serve(path, text); });
 }
 
 void Exchange::serve(const std::string& path, const std::string& request) {
