@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "aspen/v1/diagnostics.grpc.pb.h"
 #include "etcd/rpc.grpc.pb.h"
 #include "node/base/assert.h"
 #include "node/client/auth_calls.h"
@@ -294,6 +295,35 @@ Outcome<v1::ReplayResponse> Client::replay(const v1::ReplayRequest& request) {
 
 Outcome<v1::UsageResponse> Client::usage(std::size_t endpoint) {
   return state_->at<v1::UsageResponse>(endpoint, Repeat::freely, v1::UsageRequest());
+}
+
+Outcome<v1::ActivityResponse> Client::activity(std::size_t endpoint, Duration window) {
+  v1::ActivityRequest request;
+  request.set_window_seconds(static_cast<std::uint32_t>(window / std::chrono::seconds(1)));
+  return state_->at<v1::ActivityResponse>(endpoint, Repeat::freely, request);
+}
+
+Outcome<v1::DescribeResponse> Client::describe(std::size_t endpoint, Duration window) {
+  v1::DescribeRequest request;
+  request.set_window_seconds(static_cast<std::uint32_t>(window / std::chrono::seconds(1)));
+  return state_->at<v1::DescribeResponse>(endpoint, Repeat::freely, request);
+}
+
+Outcome<v1::KeyUsageResponse> Client::key_usage(
+    std::size_t endpoint, const v1::KeyUsageRequest& request,
+    const std::function<void(const v1::SpaceUsage&)>& progress) {
+  v1::KeyUsageResponse response;
+  const auto send = [&](Server& to, ::grpc::ClientContext& context) {
+    context.set_deadline(SystemTime::max());
+    const auto stream = v1::Diagnostics::Stub(to.channel).KeyUsage(&context, request);
+    for (v1::KeyUsageResponse next; stream->Read(&next);) {
+      progress(next.total());
+      response = next;
+    }
+    return stream->Finish();
+  };
+  const MethodCall call{request, response, send};
+  return state_->send_to(endpoint, Repeat::freely, call).map([&] { return response; });
 }
 
 Outcome<v1::StateResponse> Client::any_state() {

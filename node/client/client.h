@@ -19,6 +19,7 @@
 #include "aspen/v1/access.pb.h"
 #include "aspen/v1/actors.pb.h"
 #include "aspen/v1/cluster.pb.h"
+#include "aspen/v1/diagnostics.pb.h"
 #include "aspen/v1/standby.pb.h"
 #include "etcd/rpc.pb.h"
 #include "node/auth/types.h"
@@ -198,6 +199,14 @@ class Client {
                                                             Within within = std::nullopt);
   [[nodiscard]] Outcome<etcdserverpb::StatusResponse> status(std::size_t endpoint);
   [[nodiscard]] Outcome<aspen::v1::UsageResponse> usage(std::size_t endpoint);
+  [[nodiscard]] Outcome<aspen::v1::ActivityResponse> activity(std::size_t endpoint,
+                                                              Duration window);
+  [[nodiscard]] Outcome<aspen::v1::DescribeResponse> describe(std::size_t endpoint,
+                                                              Duration window);
+  // It has no deadline once it is connected. `progress` gets the total so far.
+  [[nodiscard]] Outcome<aspen::v1::KeyUsageResponse> key_usage(
+      std::size_t endpoint, const aspen::v1::KeyUsageRequest& request,
+      const std::function<void(const aspen::v1::SpaceUsage&)>& progress);
 
   // The endpoint's snapshot file, piece by piece, until `take` gives false; there is no deadline.
   using TakePiece = std::function<bool(std::string_view piece, std::uint64_t remaining_bytes)>;

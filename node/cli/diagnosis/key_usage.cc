@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "node/backup/unpacked_snapshot.h"
-#include "node/client/diagnostics.h"
 #include "node/observability/key_usage.h"
 
 namespace aspen::cli {
@@ -32,9 +31,8 @@ client::Outcome<v1::KeyUsageResponse> count_cluster(const ClusterAccess& access,
   if (!given) return tl::unexpected(given.error());
   std::vector<client::Failure> failures;
   const auto count_on = [&](client::Client& client, std::size_t index) {
-    auto usage = client::key_usage(client, index, request, [&meter](const v1::SpaceUsage& so_far) {
-      measure_count(meter, so_far);
-    });
+    auto usage = client.key_usage(
+        index, request, [&meter](const v1::SpaceUsage& so_far) { measure_count(meter, so_far); });
     if (!usage && usage.error().reason == Reason::quorum_loss) {
       usage.error().message =
           "a count needs a member that has a quorum; `usage --file` counts a backup";

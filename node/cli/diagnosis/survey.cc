@@ -8,7 +8,6 @@
 #include "node/auth/errors.h"
 #include "node/backup/backups.h"
 #include "node/base/ids.h"
-#include "node/client/diagnostics.h"
 #include "node/observability/keys.h"
 #include "node/platform/posix/clock.h"
 #include "node/port/sleep.h"
@@ -216,7 +215,7 @@ class Surveyor {
   }
 
   client::Outcome<void> scrape(const Answer& answer, MemberSurvey& member) {
-    return client::describe(*answer.connection, answer.index, options_.window)
+    return answer.connection->describe(answer.index, options_.window)
         .map([&](v1::DescribeResponse&& description) {
           member.metrics = diagnosis::parse_metrics(description.metrics());
           member.has_leader = diagnosis::value_of(member.metrics, "aspen_raft_has_leader") > 0 ||
@@ -237,7 +236,7 @@ class Surveyor {
     member.sampled = diagnosis::increase(before, member.metrics);
     for (const auto& [window, into] :
          {std::pair(std::chrono::minutes(1), &minutes_), {std::chrono::minutes(60), &hours_}}) {
-      auto activity = client::activity(*answer.connection, answer.index, window);
+      auto activity = answer.connection->activity(answer.index, window);
       if (!activity) return tl::unexpected(activity.error());
       into->push_back(std::move(*activity));
     }
@@ -289,8 +288,8 @@ class Surveyor {
     request.set_depth(4);
     request.set_prefix_limit(500);
     request.set_key_limit(15);
-    auto usage = client::key_usage(
-        *chosen->connection, chosen->index, request, [&meter](const v1::SpaceUsage& so_far) {
+    auto usage = chosen->connection->key_usage(
+        chosen->index, request, [&meter](const v1::SpaceUsage& so_far) {
           if (meter) meter({"counting", so_far.keys(), 0, backup::Measure::Unit::keys});
         });
     if (!usage) return add_gap("the key space", usage.error());

@@ -8,7 +8,6 @@
 
 #include "node/base/timestamp.h"
 #include "node/cli/auth/users.h"
-#include "node/client/diagnostics.h"
 #include "node/diagnosis/survey.h"
 #include "node/diagnosis/wording.h"
 #include "node/observability/activity.h"
@@ -110,9 +109,8 @@ client::Outcome<Sources> find_sources(const ClusterAccess& access) {
 using MemberActivity = std::map<std::string, v1::ActivityResponse>;
 
 client::Outcome<MemberActivity> ask_activity(Sources& sources, Duration window) {
-  return sources.ask<v1::ActivityResponse>([window](client::Client& client, std::size_t i) {
-    return client::activity(client, i, window);
-  });
+  return sources.ask<v1::ActivityResponse>(
+      [window](client::Client& client, std::size_t i) { return client.activity(i, window); });
 }
 
 v1::ActivityResponse sum_of(const MemberActivity& members) {

@@ -8,7 +8,6 @@
 #include <string>
 
 #include "node/base/size_text.h"
-#include "node/client/diagnostics.h"
 #include "node/diagnosis/metrics_page.h"
 
 namespace aspen::replication {
@@ -27,9 +26,9 @@ std::optional<Space> space_of(client::Client& cluster, const std::string& prefix
   v1::KeyUsageRequest request;
   request.set_prefix(prefix);
   for (std::size_t i = 0; i < cluster.endpoints().size(); ++i) {
-    const auto member = client::describe(cluster, i, std::chrono::seconds(1));
+    const auto member = cluster.describe(i, std::chrono::seconds(1));
     if (!member) continue;
-    const auto usage = client::key_usage(cluster, i, request, [](const auto&) {});
+    const auto usage = cluster.key_usage(i, request, [](const auto&) {});
     if (!usage) continue;
     const diagnosis::MetricsPage metrics = diagnosis::parse_metrics(member->metrics());
     const v1::SpaceUsage& total = usage->total();
