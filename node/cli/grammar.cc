@@ -40,13 +40,10 @@ void add_completion_command(CLI::App& app, Parsed& parsed) {
   completion->add_option("shell", parsed.value, "the shell")
       ->required()
       ->check(CLI::IsMember({"bash", "zsh"}));
-  completion->callback([&parsed] {
-    parsed.asks = Asks::this_machine;
-    parsed.command = [&parsed] {
-      Report report;
-      report.verbatim = completion_script(parsed.value);
-      return report;
-    };
+  set_command(*completion, parsed, Asks::this_machine, [&parsed] {
+    Report report;
+    report.verbatim = completion_script(parsed.value);
+    return report;
   });
 }
 
@@ -60,8 +57,7 @@ CLI::Validator as_seconds() {
   return {convert_to_seconds, "DURATION"};
 }
 
-Command with_client(const Parsed& parsed,
-                    std::function<client::Outcome<Report>(client::Client&)> verb) {
+Command with_client(const Parsed& parsed, ClientVerb verb) {
   return [&parsed, verb = std::move(verb)]() -> client::Outcome<Report> {
     const auto client = client::Client::create(parsed.options);
     if (!client) return tl::unexpected(client.error());
@@ -69,8 +65,7 @@ Command with_client(const Parsed& parsed,
   };
 }
 
-Command with_control_socket(Parsed& parsed,
-                            std::function<client::Outcome<Report>(client::Client&)> verb) {
+Command with_control_socket(Parsed& parsed, ClientVerb verb) {
   parsed.asks = Asks::this_machine;
   return [&parsed, verb = std::move(verb)]() -> client::Outcome<Report> {
     const auto endpoint = control_endpoint(parsed.data_directory);
@@ -87,6 +82,17 @@ Command with_control_socket(Parsed& parsed,
     }
     return outcome;
   };
+}
+
+void set_command(CLI::App& app, Parsed& parsed, Asks asks, Command command) {
+  app.callback([&parsed, asks, command = std::move(command)] {
+    parsed.asks = asks;
+    parsed.command = command;
+  });
+}
+
+void set_client_command(CLI::App& app, Parsed& parsed, ClientVerb verb) {
+  set_command(app, parsed, Asks::cluster, with_client(parsed, std::move(verb)));
 }
 
 void add_grammar(CLI::App& app, Parsed& parsed) {

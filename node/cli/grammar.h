@@ -39,6 +39,7 @@ struct Flags {
 };
 
 using Command = std::function<client::Outcome<Report>()>;
+using ClientVerb = std::function<client::Outcome<Report>(client::Client&)>;
 
 // Whom a command asks: a cluster at its endpoints, or nothing but this machine.
 // local_member: its control socket, and the other members with the given credentials.
@@ -78,9 +79,6 @@ struct Parsed {
   std::string end_as = "failed";
   TopWanted top;
   WatchArguments watch;
-  bool previous = false;
-  bool no_puts = false;
-  bool no_deletes = false;
   std::string lease;
   double ttl_seconds = 10;
   bool keys = false;
@@ -123,12 +121,15 @@ CLI::Option* add_id(CLI::App& app, const std::string& flag, std::uint64_t& id,
                     const std::string& help);
 
 // Runs `verb` with a connected client.
-[[nodiscard]] Command with_client(const Parsed& parsed,
-                                  std::function<client::Outcome<Report>(client::Client&)> verb);
+[[nodiscard]] Command with_client(const Parsed& parsed, ClientVerb verb);
 
 // Runs `verb` with the node on this machine, which its folder's permissions protect.
-[[nodiscard]] Command with_control_socket(
-    Parsed& parsed, std::function<client::Outcome<Report>(client::Client&)> verb);
+[[nodiscard]] Command with_control_socket(Parsed& parsed, ClientVerb verb);
+
+// Makes `command` run if the command line selects the subcommand `app`.
+void set_command(CLI::App& app, Parsed& parsed, Asks asks, Command command);
+// The same for with_client(parsed, verb).
+void set_client_command(CLI::App& app, Parsed& parsed, ClientVerb verb);
 
 // `parsed` outlives `app`.
 void add_grammar(CLI::App& app, Parsed& parsed);

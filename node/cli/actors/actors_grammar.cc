@@ -5,8 +5,8 @@ namespace aspen::cli {
 void add_actor_commands(CLI::App& app, Parsed& parsed) {
   auto* actors = app.add_subcommand("actors", "inspect the actors inside a node");
   actors->require_subcommand(1);
-  actors->add_subcommand("tree", "show the supervision tree of the first endpoint")
-      ->callback([&parsed] { parsed.command = with_client(parsed, actors_tree); });
+  auto* tree = actors->add_subcommand("tree", "show the supervision tree of the first endpoint");
+  set_client_command(*tree, parsed, actors_tree);
   auto* top = actors->add_subcommand("top", "show the busiest actors of the first endpoint");
   top->add_option("--by", parsed.top.by, "sort order")
       ->check(CLI::IsMember({"busy", "messages", "mailbox", "restarts"}))
@@ -19,16 +19,13 @@ void add_actor_commands(CLI::App& app, Parsed& parsed) {
       ->transform(as_seconds())
       ->check(CLI::Range(0.01, 10.0))
       ->capture_default_str();
-  top->callback([&parsed] {
-    parsed.command = with_client(
-        parsed, [&parsed](client::Client& client) { return actors_top(client, parsed.top); });
-  });
+  set_client_command(*top, parsed,
+                     [&parsed](client::Client& client) { return actors_top(client, parsed.top); });
   auto* inspect =
       actors->add_subcommand("inspect", "show an actor's state, queues and pending requests");
   inspect->add_option("actor", parsed.who, "actor name or ID")->required();
-  inspect->callback([&parsed] {
-    parsed.command = with_client(
-        parsed, [&parsed](client::Client& client) { return actors_inspect(client, parsed.who); });
+  set_client_command(*inspect, parsed, [&parsed](client::Client& client) {
+    return actors_inspect(client, parsed.who);
   });
   auto* kill =
       actors->add_subcommand("kill", "kill an actor of the local node, to test supervision");

@@ -10,11 +10,10 @@ namespace aspen::cli {
 namespace {
 
 using ChangeKind = auth::Change::Kind;
-using AuthVerb = std::function<client::Outcome<Report>(client::Client&)>;
 
 // With --data-dir the command uses the control socket, which needs no login.
 CLI::App* add_verb(CLI::App& parent, Parsed& parsed,
-                   const std::pair<const char*, const char*>& text, AuthVerb verb) {
+                   const std::pair<const char*, const char*>& text, ClientVerb verb) {
   CLI::App* command = parent.add_subcommand(text.first, text.second);
   auto* local = command->add_option(
       "--data-dir", parsed.data_directory,
@@ -25,7 +24,7 @@ CLI::App* add_verb(CLI::App& parent, Parsed& parsed,
   return command;
 }
 
-AuthVerb changing(Parsed& parsed, ChangeKind kind) {
+ClientVerb changing(Parsed& parsed, ChangeKind kind) {
   return [&parsed, kind](client::Client& client) {
     parsed.change.kind = kind;
     return change_auth(client, parsed.change);
@@ -40,7 +39,7 @@ Password new_password(const Parsed& parsed) {
   return tl::unexpected<std::string>("the passwords differ");
 }
 
-AuthVerb with_new_password(Parsed& parsed, ChangeKind kind) {
+ClientVerb with_new_password(Parsed& parsed, ChangeKind kind) {
   return [&parsed, kind](client::Client& client) -> client::Outcome<Report> {
     const Password password = parsed.change.no_password ? Password() : new_password(parsed);
     if (!password) {
@@ -54,7 +53,7 @@ AuthVerb with_new_password(Parsed& parsed, ChangeKind kind) {
 void add_user_commands(CLI::App& app, Parsed& parsed) {
   auto* user = app.add_subcommand("user", "manage users");
   user->require_subcommand(1);
-  const auto add = [&](const char* name, const char* help, AuthVerb verb) {
+  const auto add = [&](const char* name, const char* help, ClientVerb verb) {
     CLI::App* command = add_verb(*user, parsed, {name, help}, std::move(verb));
     command->add_option("name", parsed.change.user, "user name")->required();
     return command;
@@ -81,7 +80,7 @@ void add_user_commands(CLI::App& app, Parsed& parsed) {
   }
 }
 
-AuthVerb with_permission(Parsed& parsed, ChangeKind kind) {
+ClientVerb with_permission(Parsed& parsed, ChangeKind kind) {
   return [&parsed, kind](client::Client& client) {
     auth::Permission& permission = parsed.change.permission;
     permission.mode = parsed.access == "read" ? auth::Mode::read : auth::Mode::read_write;
@@ -124,7 +123,7 @@ void add_limit_flags(CLI::App& command, LimitArguments& limits) {
 void add_role_commands(CLI::App& app, Parsed& parsed) {
   auto* role = app.add_subcommand("role", "manage roles, their permissions and their limits");
   role->require_subcommand(1);
-  const auto add = [&](const char* name, const char* help, AuthVerb verb) {
+  const auto add = [&](const char* name, const char* help, ClientVerb verb) {
     CLI::App* command = add_verb(*role, parsed, {name, help}, std::move(verb));
     command->add_option("name", parsed.change.role, "role name")->required();
     return command;

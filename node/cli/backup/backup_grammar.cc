@@ -54,22 +54,18 @@ void add_follow_command(CLI::App& backup, Parsed& parsed) {
       ->transform(as_seconds())
       ->check(CLI::Range(1.0, 3600.0))
       ->capture_default_str();
-  follow->callback([&parsed] {
-    parsed.command = [&parsed] {
-      const Interruption interruption(-1);  // before the client starts its threads
-      const auto show = [&parsed](const backup::ArchivedLog& log) {
-        parsed.feed->show(row_of(log));
-      };
-      const auto retrying = [&parsed](const backup::Failure& failure) {
-        if (parsed.flags.format != "json") return;  // people get it as progress
-        *parsed.err << render_line(
-            {{"reason", std::string(to_string(Reason::retrying))}, {"error", failure.message}});
-      };
-      return backup::run_continuous_backup(
-                 parsed.options, {parsed.backup.location, duration_of(parsed.interval_seconds),
-                                  interruption.token(), parsed.progress, show, retrying})
-          .map([] { return Report{}; });
+  set_command(*follow, parsed, Asks::cluster, [&parsed] {
+    const Interruption interruption(-1);  // before the client starts its threads
+    const auto show = [&parsed](const backup::ArchivedLog& log) { parsed.feed->show(row_of(log)); };
+    const auto retrying = [&parsed](const backup::Failure& failure) {
+      if (parsed.flags.format != "json") return;  // people get it as progress
+      *parsed.err << render_line(
+          {{"reason", std::string(to_string(Reason::retrying))}, {"error", failure.message}});
     };
+    return backup::run_continuous_backup(
+               parsed.options, {parsed.backup.location, duration_of(parsed.interval_seconds),
+                                interruption.token(), parsed.progress, show, retrying})
+        .map([] { return Report{}; });
   });
 }
 
@@ -181,32 +177,24 @@ void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
   save->add_flag("--allow-stale", parsed.allow_stale,
                  "after quorum loss, save from the reachable member with the newest data; the "
                  "snapshot may lack recent writes");
-  save->callback([&parsed] {
-    parsed.command = [&parsed] {
-      const CleanupOnSignal cleanup;
-      return backup::save_snapshot(parsed.options, {.file = parsed.file,
-                                                    .allow_stale = parsed.allow_stale,
-                                                    .stop = cleanup.token(),
-                                                    .meter = parsed.meter})
-          .map(save_report);
-    };
+  set_command(*save, parsed, Asks::cluster, [&parsed] {
+    const CleanupOnSignal cleanup;
+    return backup::save_snapshot(parsed.options, {.file = parsed.file,
+                                                  .allow_stale = parsed.allow_stale,
+                                                  .stop = cleanup.token(),
+                                                  .meter = parsed.meter})
+        .map(save_report);
   });
-  verify->callback([&parsed] {
-    parsed.asks = Asks::this_machine;
-    parsed.command = [&parsed] {
-      const CleanupOnSignal cleanup;
-      return backup::verify_snapshot(parsed.file, cleanup.token())
-          .map(std::bind_front(verify_report, parsed.file));
-    };
+  set_command(*verify, parsed, Asks::this_machine, [&parsed] {
+    const CleanupOnSignal cleanup;
+    return backup::verify_snapshot(parsed.file, cleanup.token())
+        .map(std::bind_front(verify_report, parsed.file));
   });
   add_restore_flags(*restore, parsed);
-  restore->callback([&parsed] {
-    parsed.asks = Asks::this_machine;
-    parsed.command = [&parsed] {
-      const auto request = restore_request(parsed);
-      return backup::restore_snapshot(request, parsed.meter)
-          .map(std::bind_front(restore_report, request.member.name));
-    };
+  set_command(*restore, parsed, Asks::this_machine, [&parsed] {
+    const auto request = restore_request(parsed);
+    return backup::restore_snapshot(request, parsed.meter)
+        .map(std::bind_front(restore_report, request.member.name));
   });
 }
 
@@ -232,39 +220,27 @@ void add_backup_commands(CLI::App& app, Parsed& parsed) {
   auto* key = backup->add_subcommand("key", "generate a key for backup encryption");
   key->add_option("file", parsed.file, "the key file to create; store it apart from the backups")
       ->required();
-  key->callback([&parsed] {
-    parsed.asks = Asks::this_machine;
-    parsed.command = [&parsed] {
-      return backup::generate_key(parsed.file).map(std::bind_front(key_report, parsed.file));
-    };
+  set_command(*key, parsed, Asks::this_machine, [&parsed] {
+    return backup::generate_key(parsed.file).map(std::bind_front(key_report, parsed.file));
   });
-  create->callback([&parsed] {
-    parsed.command = reported(parsed, [&parsed] {
-      const CleanupOnSignal cleanup;
-      parsed.backup.stop = cleanup.token();
-      parsed.backup.meter = parsed.meter;
-      return backup::create_backup(parsed.options, parsed.backup).map(create_report);
-    });
-  });
-  list->callback([&parsed] {
-    parsed.asks = Asks::this_machine;
-    parsed.command = [&parsed] {
-      return backup::list_backups(parsed.backup.location).map(list_report);
-    };
-  });
+  set_command(*create, parsed, Asks::cluster, reported(parsed, [&parsed] {
+    const CleanupOnSignal cleanup;
+    parsed.backup.stop = cleanup.token();
+    parsed.backup.meter = parsed.meter;
+    return backup::create_backup(parsed.options, parsed.backup).map(create_report);
+  }));
+  set_command(*list, parsed, Asks::this_machine,
+              [&parsed] { return backup::list_backups(parsed.backup.location).map(list_report); });
   add_point_flags(*restore, parsed);
   add_restore_flags(*restore, parsed);
-  restore->callback([&parsed] {
-    parsed.asks = Asks::this_machine;
-    parsed.command = reported(parsed, [&parsed] {
-      const auto request = restore_request(parsed);
-      const CleanupOnSignal cleanup;
-      parsed.restore_point.stop = cleanup.token();
-      return backup::restore_backup(parsed.backup.location, request, parsed.restore_point,
-                                    parsed.meter)
-          .map(std::bind_front(backup_restore_report, request.member.name));
-    });
-  });
+  set_command(*restore, parsed, Asks::this_machine, reported(parsed, [&parsed] {
+    const auto request = restore_request(parsed);
+    const CleanupOnSignal cleanup;
+    parsed.restore_point.stop = cleanup.token();
+    return backup::restore_backup(parsed.backup.location, request, parsed.restore_point,
+                                  parsed.meter)
+        .map(std::bind_front(backup_restore_report, request.member.name));
+  }));
 }
 
 }  // namespace aspen::cli

@@ -50,27 +50,23 @@ void add_cluster_commands(CLI::App& app, Parsed& parsed) {
         parsed, [&parsed](client::Client& client) { return cluster_init(client, parsed.init); });
   });
   auto* status = cluster->add_subcommand("status", "show the role and health of every member");
-  status->callback([&parsed] {
-    parsed.command = [&parsed] {
-      return cluster_status({parsed.options, parsed.member_credentials});
-    };
+  set_command(*status, parsed, Asks::cluster, [&parsed] {
+    return cluster_status({parsed.options, parsed.member_credentials});
   });
   auto* transfer =
       cluster->add_subcommand("transfer-leader", "transfer leadership to another voter");
   transfer->add_option("member", parsed.who,
                        "name or ID of a voter (default: the voter with the longest log)");
-  transfer->callback([&parsed] {
-    parsed.command = with_client(
-        parsed, [&parsed](client::Client& client) { return transfer_leader(client, parsed.who); });
+  set_client_command(*transfer, parsed, [&parsed](client::Client& client) {
+    return transfer_leader(client, parsed.who);
   });
 }
 
 void add_member_commands(CLI::App& app, Parsed& parsed) {
   auto* member = app.add_subcommand("member", "list, add, promote or remove cluster members");
   member->require_subcommand(1);
-  member->add_subcommand("list", "list the members of the cluster")->callback([&parsed] {
-    parsed.command = with_client(parsed, member_list);
-  });
+  auto* list = member->add_subcommand("list", "list the members of the cluster");
+  set_client_command(*list, parsed, member_list);
   auto* add = member->add_subcommand(
       "add", "add an empty node as a learner, and promote it once it has caught up");
   add->add_option("--member", parsed.member_texts, "name=NAME,peer=HOST:PORT,client=HOST:PORT")
@@ -95,17 +91,13 @@ void add_member_commands(CLI::App& app, Parsed& parsed) {
       member->add_subcommand("promote", "promote a learner to voter once it has caught up");
   promote->add_option("member", parsed.who, "member name or ID")->required();
   add_wait_flag(*promote, parsed);
-  promote->callback([&parsed] {
-    parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-      return member_promote(client, parsed.who, catch_up_of(parsed), parsed.progress);
-    });
+  set_client_command(*promote, parsed, [&parsed](client::Client& client) {
+    return member_promote(client, parsed.who, catch_up_of(parsed), parsed.progress);
   });
   auto* remove = member->add_subcommand("remove", "remove a member, whether or not it is running");
   remove->add_option("member", parsed.who, "member name or ID")->required();
-  remove->callback([&parsed] {
-    parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-      return member_remove(client, parsed.who, parsed.progress);
-    });
+  set_client_command(*remove, parsed, [&parsed](client::Client& client) {
+    return member_remove(client, parsed.who, parsed.progress);
   });
 }
 

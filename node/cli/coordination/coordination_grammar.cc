@@ -7,10 +7,11 @@ namespace {
 
 constexpr double ttl_seconds_max = 9e9;  // etcd's
 
-// Runs `verb`, which goes on until it is interrupted and gives the exit status.
-Command with_live_client(Parsed& parsed,
-                         std::function<client::Outcome<int>(client::Client&, const Live&)> verb) {
-  return [&parsed, verb = std::move(verb)]() -> client::Outcome<Report> {
+using LiveVerb = std::function<client::Outcome<int>(client::Client&, const Live&)>;
+
+// Makes `app` run `verb`, which goes on until it is interrupted and gives the exit status.
+void set_live_command(CLI::App& app, Parsed& parsed, LiveVerb verb) {
+  Command command = [&parsed, verb = std::move(verb)]() -> client::Outcome<Report> {
     Interruption interruption(parsed.output);  // before the client starts its threads
     const auto client = client::Client::create(parsed.options);
     if (!client) return tl::unexpected(client.error());
@@ -19,6 +20,7 @@ Command with_live_client(Parsed& parsed,
     parsed.exit_status = *status;
     return Report{};
   };
+  set_command(app, parsed, Asks::cluster, std::move(command));
 }
 
 std::chrono::seconds whole_seconds(double seconds) {
@@ -35,21 +37,15 @@ void add_watch_command(CLI::App& app, Parsed& parsed) {
   auto* watch = app.add_subcommand("watch", "watch a key or a range of keys for changes");
   watch->add_option("key", arguments.key, "key to watch, or start of the range")->required();
   auto* end = watch->add_option("range_end", arguments.range_end, "end of the range (exclusive)");
-  watch->add_flag("--prefix", parsed.prefix, "watch all keys with this prefix")->excludes(end);
+  watch->add_flag("--prefix", arguments.prefix, "watch all keys with this prefix")->excludes(end);
   watch
       ->add_option("--rev", arguments.revision, "start at this revision (default: the next change)")
       ->check(CLI::NonNegativeNumber);
-  watch->add_flag("--prev", parsed.previous, "also show the previous value");
-  auto* no_puts = watch->add_flag("--no-put", parsed.no_puts, "show only delete events");
-  watch->add_flag("--no-delete", parsed.no_deletes, "show only put events")->excludes(no_puts);
-  watch->callback([&parsed, &arguments] {
-    if (parsed.prefix) arguments.extent = Extent::prefix;
-    if (parsed.previous) arguments.previous = Previous::shown;
-    if (parsed.no_puts) arguments.kinds = Kinds::no_puts;
-    if (parsed.no_deletes) arguments.kinds = Kinds::no_deletes;
-    parsed.command = with_live_client(parsed, [&](client::Client& client, const Live& live) {
-      return cli::watch(client, arguments, live);
-    });
+  watch->add_flag("--prev", arguments.shows_previous, "also show the previous value");
+  auto* no_puts = watch->add_flag("--no-put", arguments.no_puts, "show only delete events");
+  watch->add_flag("--no-delete", arguments.no_deletes, "show only put events")->excludes(no_puts);
+  set_live_command(*watch, parsed, [&arguments](client::Client& client, const Live& live) {
+    return cli::watch(client, arguments, live);
   });
 }
 
@@ -67,37 +63,28 @@ void add_lease_commands(CLI::App& app, Parsed& parsed) {
       ->required()
       ->transform(as_seconds())
       ->check(CLI::Range(1.0, ttl_seconds_max));
-  grant->callback([&parsed] {
-    parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-      return lease_grant(client, whole_seconds(parsed.ttl_seconds).count());
-    });
+  set_client_command(*grant, parsed, [&parsed](client::Client& client) {
+    return lease_grant(client, whole_seconds(parsed.ttl_seconds).count());
   });
   auto* revoke = lease->add_subcommand("revoke", "revoke a lease and delete its keys");
-  revoke->callback([&parsed] {
-    parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-      return lease_revoke(client, *parse_lease(parsed.lease));
-    });
+  set_client_command(*revoke, parsed, [&parsed](client::Client& client) {
+    return lease_revoke(client, *parse_lease(parsed.lease));
   });
   auto* keep_alive = lease->add_subcommand("keep-alive", "renew a lease until interrupted");
   keep_alive->add_flag("--once", parsed.once, "renew the lease once and exit");
-  keep_alive->callback([&parsed] {
-    parsed.command = with_live_client(parsed, [&parsed](client::Client& client, const Live& live) {
-      const Renewals renewals = parsed.once ? Renewals::once : Renewals::until_ended;
-      return lease_keep_alive(client, *parse_lease(parsed.lease), renewals, live);
-    });
+  set_live_command(*keep_alive, parsed, [&parsed](client::Client& client, const Live& live) {
+    const Renewals renewals = parsed.once ? Renewals::once : Renewals::until_ended;
+    return lease_keep_alive(client, *parse_lease(parsed.lease), renewals, live);
   });
   auto* time_to_live = lease->add_subcommand("time-to-live", "show the remaining TTL of a lease");
   time_to_live->add_flag("--keys", parsed.keys, "also list the keys attached to the lease");
-  time_to_live->callback([&parsed] {
-    parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-      const AttachedKeys keys = parsed.keys ? AttachedKeys::listed : AttachedKeys::left_out;
-      return lease_time_to_live(client, *parse_lease(parsed.lease), keys);
-    });
+  set_client_command(*time_to_live, parsed, [&parsed](client::Client& client) {
+    const AttachedKeys keys = parsed.keys ? AttachedKeys::listed : AttachedKeys::left_out;
+    return lease_time_to_live(client, *parse_lease(parsed.lease), keys);
   });
   for (CLI::App* each : {revoke, keep_alive, time_to_live}) add_lease_id(*each, parsed);
-  lease->add_subcommand("list", "list all active leases")->callback([&parsed] {
-    parsed.command = with_client(parsed, lease_list);
-  });
+  auto* list = lease->add_subcommand("list", "list all active leases");
+  set_client_command(*list, parsed, lease_list);
 }
 
 // What lock and elect share.
@@ -117,11 +104,9 @@ void add_hold_flags(CLI::App& command, Parsed& parsed) {
 }
 
 void add_hold_commands(CLI::App& app, Parsed& parsed) {
-  const auto run_hold = [&parsed] {
+  const auto run_hold = [&parsed](client::Client& client, const Live& live) {
     parsed.hold.ttl = whole_seconds(parsed.ttl_seconds);
-    return with_live_client(parsed, [&parsed](client::Client& client, const Live& live) {
-      return hold(client, parsed.hold, live);
-    });
+    return hold(client, parsed.hold, live);
   };
   auto* lock = app.add_subcommand(
       "lock", "hold a distributed lock until interrupted, or while `-- COMMAND...` runs");
@@ -129,7 +114,7 @@ void add_hold_commands(CLI::App& app, Parsed& parsed) {
       ->required()
       ->check(what_is_wrong_with_name);
   add_hold_flags(*lock, parsed);
-  lock->callback([&parsed, run_hold] { parsed.command = run_hold(); });
+  set_live_command(*lock, parsed, run_hold);
 
   auto* elect = app.add_subcommand(
       "elect", "campaign in a leader election and lead until interrupted, or observe the election");
@@ -145,26 +130,19 @@ void add_hold_commands(CLI::App& app, Parsed& parsed) {
       "do not campaign; print the current leader and every later one");
   listen->excludes(value);
   add_hold_flags(*elect, parsed);
-  elect->callback([&parsed, run_hold, listen] {
-    if (listen->count() == 0) {
-      parsed.command = run_hold();
-      return;
-    }
-    parsed.command = with_live_client(parsed, [&parsed](client::Client& client, const Live& live) {
-      return observe(client, parsed.hold.name, live);
-    });
-  });
+  const auto run_elect = [&parsed, run_hold, listen](client::Client& client, const Live& live) {
+    return listen->count() == 0 ? run_hold(client, live) : observe(client, parsed.hold.name, live);
+  };
+  set_live_command(*elect, parsed, run_elect);
 }
 
 void add_alarm_commands(CLI::App& app, Parsed& parsed) {
   auto* alarm = app.add_subcommand("alarm", "list or disarm the alarms that block writes");
   alarm->require_subcommand(1);
-  alarm->add_subcommand("list", "list the active alarms")->callback([&parsed] {
-    parsed.command = with_client(parsed, alarm_list);
-  });
-  alarm->add_subcommand("disarm", "disarm all alarms; fix their cause first")->callback([&parsed] {
-    parsed.command = with_client(parsed, alarm_disarm);
-  });
+  auto* list = alarm->add_subcommand("list", "list the active alarms");
+  set_client_command(*list, parsed, alarm_list);
+  auto* disarm = alarm->add_subcommand("disarm", "disarm all alarms; fix their cause first");
+  set_client_command(*disarm, parsed, alarm_disarm);
 }
 
 }  // namespace

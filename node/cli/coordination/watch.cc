@@ -10,28 +10,25 @@ etcdserverpb::WatchCreateRequest range_of(const WatchArguments& arguments) {
   etcdserverpb::WatchCreateRequest range;
   range.set_key(arguments.key);
   range.set_range_end(arguments.range_end);
-  if (arguments.extent == Extent::prefix) {
+  if (arguments.prefix) {
     range.set_key(prefix_start(arguments.key));
     range.set_range_end(prefix_end(arguments.key));
   }
   range.set_start_revision(arguments.revision);
-  range.set_prev_kv(arguments.previous == Previous::shown);
-  if (arguments.kinds == Kinds::no_puts) {
-    range.add_filters(etcdserverpb::WatchCreateRequest::NOPUT);
-  } else if (arguments.kinds == Kinds::no_deletes) {
-    range.add_filters(etcdserverpb::WatchCreateRequest::NODELETE);
-  }
+  range.set_prev_kv(arguments.shows_previous);
+  if (arguments.no_puts) range.add_filters(etcdserverpb::WatchCreateRequest::NOPUT);
+  if (arguments.no_deletes) range.add_filters(etcdserverpb::WatchCreateRequest::NODELETE);
   return range;
 }
 
-bool show(const mvccpb::Event& event, Previous previous, Feed& feed) {
+bool show(const mvccpb::Event& event, const WatchArguments& arguments, Feed& feed) {
   const bool put = event.type() == mvccpb::Event::PUT;
   const mvccpb::KeyValue& kv = event.kv();
   Facts row{{"revision", std::int64_t{kv.mod_revision()}},
             {"type", std::string(put ? "put" : "delete")},
             {"key", Bytes{kv.key()}},
             {"value", put ? Cell(Bytes{kv.value()}) : Cell(Absent{})}};
-  if (previous == Previous::shown) {
+  if (arguments.shows_previous) {
     row.emplace_back("previous_value",
                      event.has_prev_kv() ? Cell(Bytes{event.prev_kv().value()}) : Cell(Absent{}));
   }
@@ -47,7 +44,7 @@ bool show(const mvccpb::Event& event, Previous previous, Feed& feed) {
 
 client::Outcome<int> watch(client::Client& client, const WatchArguments& arguments,
                            const Live& live) {
-  if (arguments.key.empty() && arguments.extent == Extent::one_key) {
+  if (arguments.key.empty() && !arguments.prefix) {
     return client::refused("the key is empty: add --prefix to watch all keys",
                            Code::invalid_argument);
   }
@@ -63,7 +60,7 @@ client::Outcome<int> watch(client::Client& client, const WatchArguments& argumen
     const auto changes = watch.next(stop);
     if (!changes) return tl::unexpected(changes.error());
     for (const mvccpb::Event& event : *changes) {
-      if (!show(event, arguments.previous, live.feed)) return 0;
+      if (!show(event, arguments, live.feed)) return 0;
     }
   }
   return 0;

@@ -147,13 +147,11 @@ void add_kv_commands(CLI::App& app, Parsed& parsed) {
       ->check(CLI::PositiveNumber);
   auto* physical =
       compaction->add_flag("--physical")->description("wait until the history is deleted");
-  compaction->callback([&parsed, physical] {
-    parsed.command = with_client(parsed, [&parsed, physical](client::Client& client) {
-      etcdserverpb::CompactionRequest request;
-      request.set_revision(parsed.compact_revision);
-      request.set_physical(physical->as<bool>());
-      return compact(client, request);
-    });
+  set_client_command(*compaction, parsed, [&parsed, physical](client::Client& client) {
+    etcdserverpb::CompactionRequest request;
+    request.set_revision(parsed.compact_revision);
+    request.set_physical(physical->as<bool>());
+    return compact(client, request);
   });
 }
 

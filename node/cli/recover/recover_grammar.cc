@@ -45,10 +45,8 @@ void add_recover_command(CLI::App& app, Parsed& parsed) {
       ->needs(given_up);
   recover->add_option("--report", parsed.report_file,
                       "also write the result to this file, as JSON");
-  recover->callback([&parsed] {
-    parsed.asks = Asks::this_machine;
-    parsed.command = reported(parsed, [&parsed] { return cli::recover(parsed.recover); });
-  });
+  set_command(*recover, parsed, Asks::this_machine,
+              reported(parsed, [&parsed] { return cli::recover(parsed.recover); }));
 }
 
 }  // namespace aspen::cli

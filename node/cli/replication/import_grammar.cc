@@ -88,18 +88,16 @@ void add_abort_command(CLI::App& import, Parsed& parsed) {
   auto* abort = import.add_subcommand(
       "abort", "give up an import or mirror into this cluster, and let clients write to its keys");
   abort->add_option("--prefix", parsed.import.prefix, "the --prefix of that command");
-  abort->callback([&parsed] {
-    parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-      return replication::abort_migration(client, parsed.import.prefix).map([&parsed] {
-        Report report;
-        report.note = "Clients can write again. The keys copied so far are kept.";
-        if (parsed.import.prefix.empty() && parsed.flags.output() == Format::table) {
-          report.verbatim = report.note + "\n";
-        } else {
-          report.facts = {{"prefix", Bytes{parsed.import.prefix}}};
-        }
-        return report;
-      });
+  set_client_command(*abort, parsed, [&parsed](client::Client& client) {
+    return replication::abort_migration(client, parsed.import.prefix).map([&parsed] {
+      Report report;
+      report.note = "Clients can write again. The keys copied so far are kept.";
+      if (parsed.import.prefix.empty() && parsed.flags.output() == Format::table) {
+        report.verbatim = report.note + "\n";
+      } else {
+        report.facts = {{"prefix", Bytes{parsed.import.prefix}}};
+      }
+      return report;
     });
   });
 }

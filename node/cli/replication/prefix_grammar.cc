@@ -191,15 +191,11 @@ void add_prefix_commands(CLI::App& app, Parsed& parsed) {
     parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
     parsed.command = [&parsed, flags] { return run_prefix_move(parsed, *flags); };
   });
-  list->callback([&parsed] {
-    parsed.command = with_client(parsed, [](client::Client& client) {
-      return replication::list_fences(client).map(fences_report);
-    });
+  set_client_command(*list, parsed, [](client::Client& client) {
+    return replication::list_fences(client).map(fences_report);
   });
-  lift->callback([&parsed, flags] {
-    parsed.command = with_client(parsed, [&parsed, flags](client::Client& client) {
-      return unfence(client, parsed.key, *flags);
-    });
+  set_client_command(*lift, parsed, [&parsed, flags](client::Client& client) {
+    return unfence(client, parsed.key, *flags);
   });
 }
 

@@ -202,23 +202,21 @@ void add_standby_commands(CLI::App& app, Parsed& parsed) {
   standby->require_subcommand(1);
   const auto arguments = std::make_shared<StandbyArguments>();
   add_standby_follow(*standby, parsed, arguments);
-  standby->add_subcommand("status", "show this cluster's role, and a standby's replication lag")
-      ->callback([&parsed] {
-        parsed.command = with_client(parsed, [](client::Client& client) {
-          return replication::standby_status(client).map(role_report);
-        });
-      });
-  standby->add_subcommand("demote", "make this primary read-only, and print its demotion token")
-      ->callback([&parsed] {
-        parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-          return replication::demote(client).map([&parsed](const v1::StandbyStatus& status) {
-            if (parsed.flags.output() == Format::json) return role_report(status);
-            Report report;
-            report.verbatim = status.demotion_token() + "\n";
-            return report;
-          });
-        });
-      });
+  auto* show = standby->add_subcommand("status",
+                                       "show this cluster's role, and a standby's replication lag");
+  set_client_command(*show, parsed, [](client::Client& client) {
+    return replication::standby_status(client).map(role_report);
+  });
+  auto* demote = standby->add_subcommand(
+      "demote", "make this primary read-only, and print its demotion token");
+  set_client_command(*demote, parsed, [&parsed](client::Client& client) {
+    return replication::demote(client).map([&parsed](const v1::StandbyStatus& status) {
+      if (parsed.flags.output() == Format::json) return role_report(status);
+      Report report;
+      report.verbatim = status.demotion_token() + "\n";
+      return report;
+    });
+  });
   add_standby_promote(*standby, parsed, arguments);
 }
 
