@@ -28,11 +28,8 @@ void add_global_flags(CLI::App& app, Flags& flags) {
       ->excludes(user);
   app.add_option("-o,--output", flags.format, "output format (default: table)")
       ->check(CLI::IsMember({"table", "json"}));
-  app.add_option("--timeout", flags.timeout_seconds,
-                 "timeout for each request, in seconds or with a unit (500ms)")
-      ->transform(as_seconds())
-      ->check(CLI::Range(0.001, 3600.0))
-      ->capture_default_str();
+  add_duration(app, {"--timeout", "timeout for each request, in seconds or with a unit (500ms)"},
+               flags.timeout_seconds, {0.001, 3600.0});
 }
 
 void add_completion_command(CLI::App& app, Parsed& parsed) {
@@ -55,6 +52,18 @@ Duration duration_of(double seconds) {
 
 CLI::Validator as_seconds() {
   return {convert_to_seconds, "DURATION"};
+}
+
+CLI::Option* add_duration(CLI::App& command, const std::pair<const char*, const char*>& text,
+                          double& seconds, std::pair<double, double> range) {
+  return command.add_option(text.first, seconds, text.second)
+      ->transform(as_seconds())
+      ->check(CLI::Range(range.first, range.second))
+      ->capture_default_str();
+}
+
+std::string refuse_empty(const std::string& text) {
+  return text.empty() ? "must not be empty" : "";
 }
 
 Command with_client(const Parsed& parsed, ClientVerb verb) {

@@ -6,6 +6,7 @@
 #include <iosfwd>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/backup/backups.h"
@@ -116,6 +117,9 @@ struct Parsed {
 [[nodiscard]] Duration duration_of(double seconds);
 // Of an option: seconds, or with a unit, as the node's flags take them.
 [[nodiscard]] CLI::Validator as_seconds();
+// Adds an option that takes a duration and shows its default. `text`: its name and its help.
+CLI::Option* add_duration(CLI::App& command, const std::pair<const char*, const char*>& text,
+                          double& seconds, std::pair<double, double> range);
 // Adds an option that takes a cluster id.
 CLI::Option* add_id(CLI::App& app, const std::string& flag, std::uint64_t& id,
                     const std::string& help);
@@ -157,6 +161,8 @@ void add_point_flags(CLI::App& restore, Parsed& parsed);
 // Writes what `verb` says to the file of --report, too, if there is one.
 [[nodiscard]] Command reported(Parsed& parsed, std::function<client::Outcome<Report>()> verb);
 [[nodiscard]] std::string what_is_wrong_with_lease(const std::string& text);
+// An empty name is usually an unset shell variable: two locks without a name would be one.
+[[nodiscard]] std::string refuse_empty(const std::string& text);
 // The validator of --member.
 [[nodiscard]] std::string what_is_wrong_with_member(const std::string& text);
 

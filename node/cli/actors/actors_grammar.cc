@@ -14,11 +14,8 @@ void add_actor_commands(CLI::App& app, Parsed& parsed) {
   top->add_option("--limit", parsed.top.limit, "maximum number of actors to show")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
-  top->add_option("--interval", parsed.top.seconds,
-                  "sampling interval, in seconds or with a unit (500ms)")
-      ->transform(as_seconds())
-      ->check(CLI::Range(0.01, 10.0))
-      ->capture_default_str();
+  add_duration(*top, {"--interval", "sampling interval, in seconds or with a unit (500ms)"},
+               parsed.top.seconds, {0.01, 10.0});
   set_client_command(*top, parsed,
                      [&parsed](client::Client& client) { return actors_top(client, parsed.top); });
   auto* inspect =

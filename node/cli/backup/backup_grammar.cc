@@ -48,12 +48,8 @@ void add_follow_command(CLI::App& backup, Parsed& parsed) {
       "follow", "continuous backup: archive change logs for point-in-time recovery");
   follow->add_option("location", parsed.backup.location, "a folder, or s3://BUCKET/PATH")
       ->required();
-  follow
-      ->add_option("--interval", parsed.interval_seconds,
-                   "how often to write a change log, such as 60, 30s or 5m")
-      ->transform(as_seconds())
-      ->check(CLI::Range(1.0, 3600.0))
-      ->capture_default_str();
+  add_duration(*follow, {"--interval", "how often to write a change log, such as 60, 30s or 5m"},
+               parsed.interval_seconds, {1.0, 3600.0});
   set_command(*follow, parsed, Asks::cluster, [&parsed] {
     const Interruption interruption(-1);  // before the client starts its threads
     const auto show = [&parsed](const backup::ArchivedLog& log) { parsed.feed->show(row_of(log)); };

@@ -10,11 +10,10 @@ CatchUp catch_up_of(const Parsed& parsed) {
 }
 
 void add_wait_flag(CLI::App& app, Parsed& parsed) {
-  app.add_option("--wait", parsed.wait_seconds,
-                 "how long to wait for the learner to catch up, in seconds or with a unit (10m)")
-      ->transform(as_seconds())
-      ->check(CLI::Range(0.0, 86400.0))
-      ->capture_default_str();
+  add_duration(
+      app,
+      {"--wait", "how long to wait for the learner to catch up, in seconds or with a unit (10m)"},
+      parsed.wait_seconds, {0.0, 86400.0});
 }
 
 }  // namespace

@@ -27,11 +27,6 @@ std::chrono::seconds whole_seconds(double seconds) {
   return std::chrono::ceil<std::chrono::seconds>(std::chrono::duration<double>(seconds));
 }
 
-// An empty one is a shell's variable that is not set: two locks without a name would be one.
-std::string what_is_wrong_with_name(const std::string& text) {
-  return text.empty() ? "must not be empty" : "";
-}
-
 void add_watch_command(CLI::App& app, Parsed& parsed) {
   WatchArguments& arguments = parsed.watch;
   auto* watch = app.add_subcommand("watch", "watch a key or a range of keys for changes");
@@ -89,12 +84,9 @@ void add_lease_commands(CLI::App& app, Parsed& parsed) {
 
 // What lock and elect share.
 void add_hold_flags(CLI::App& command, Parsed& parsed) {
-  command
-      .add_option("--ttl", parsed.ttl_seconds,
-                  "lease TTL: how soon the next waiter takes over if this process dies")
-      ->transform(as_seconds())
-      ->check(CLI::Range(2.0, ttl_seconds_max))
-      ->capture_default_str();
+  add_duration(command,
+               {"--ttl", "lease TTL: how soon the next waiter takes over if this process dies"},
+               parsed.ttl_seconds, {2.0, ttl_seconds_max});
   command
       .add_option_function<double>(
           "--wait", [&parsed](double seconds) { parsed.hold.wait = duration_of(seconds); },
@@ -110,17 +102,13 @@ void add_hold_commands(CLI::App& app, Parsed& parsed) {
   };
   auto* lock = app.add_subcommand(
       "lock", "hold a distributed lock until interrupted, or while `-- COMMAND...` runs");
-  lock->add_option("name", parsed.hold.name, "lock name")
-      ->required()
-      ->check(what_is_wrong_with_name);
+  lock->add_option("name", parsed.hold.name, "lock name")->required()->check(refuse_empty);
   add_hold_flags(*lock, parsed);
   set_live_command(*lock, parsed, run_hold);
 
   auto* elect = app.add_subcommand(
       "elect", "campaign in a leader election and lead until interrupted, or observe the election");
-  elect->add_option("name", parsed.hold.name, "election name")
-      ->required()
-      ->check(what_is_wrong_with_name);
+  elect->add_option("name", parsed.hold.name, "election name")->required()->check(refuse_empty);
   auto* value = elect
                     ->add_option("value", parsed.hold.value,
                                  "value that observers see while this candidate leads")

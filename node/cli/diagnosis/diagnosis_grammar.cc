@@ -43,14 +43,6 @@ CLI::App* add_cluster_verb(CLI::App& app, Parsed& parsed,
   return command;
 }
 
-CLI::Option* add_duration(CLI::App& command, const std::pair<const char*, const char*>& text,
-                          double& seconds, std::pair<double, double> range) {
-  return command.add_option(text.first, seconds, text.second)
-      ->transform(as_seconds())
-      ->check(CLI::Range(range.first, range.second))
-      ->capture_default_str();
-}
-
 void add_usage_command(CLI::App& app, Parsed& parsed) {
   struct Arguments {
     std::string prefix;

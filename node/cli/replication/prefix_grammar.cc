@@ -121,10 +121,6 @@ client::Outcome<Report> unfence(client::Client& client, const std::string& prefi
   });
 }
 
-std::string refuse_empty(const std::string& value) {
-  return value.empty() ? "must not be empty" : "";
-}
-
 void add_prefix_restore_flags(CLI::App& restore, Parsed& parsed) {
   const auto snapshot = std::make_shared<std::string>();
   restore

@@ -165,13 +165,10 @@ void add_standby_promote(CLI::App& standby, Parsed& parsed,
       promote->add_flag("--force", arguments->force,
                         "failover: do not wait for the old primary; its last writes may be lost");
   token->excludes(force);
-  promote
-      ->add_option("--wait", arguments->wait_seconds,
-                   "give up if the standby gets no closer to the token for this long")
-      ->transform(as_seconds())
-      ->check(CLI::Range(0.0, 86'400.0))
-      ->needs(token)
-      ->capture_default_str();
+  add_duration(*promote,
+               {"--wait", "give up if the standby gets no closer to the token for this long"},
+               arguments->wait_seconds, {0.0, 86'400.0})
+      ->needs(token);
   promote
       ->add_option(
           "--bump-revision", parsed.revision_bump,
