@@ -227,6 +227,7 @@ int read_connection_flags(Parsed& parsed, const Environment& environment,
     reached.push_back({parsed.flags, "--endpoints (or ASPEN_ENDPOINTS)", parsed.options});
   }
   if (!parsed.other.endpoints.empty()) {
+    parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
     reached.push_back({parsed.other, parsed.other_flag.c_str(), parsed.other_options,
                        parsed.other_flag == "--to" ? "ASPEN_TO" : "ASPEN_FROM"});
   }

@@ -23,11 +23,14 @@ CLI::Option* add_allow_writes(CLI::App& command, DestinationFlags& flags) {
                           "although the copy undoes their writes; required if that is etcd");
 }
 
-client::Outcome<Report> run_import(Parsed& parsed, const DestinationFlags& flags) {
+// Runs both `import etcd` and `mirror`, which lacks some of the flags.
+client::Outcome<Report> run_import(Parsed& parsed, const client::Options& source,
+                                   const client::Options& destination,
+                                   const DestinationFlags& flags) {
   const Interruption interruption(-1);  // before the clients start their threads
-  const auto from = client::Client::create(parsed.other_options);
+  const auto from = client::Client::create(source);
   if (!from) return tl::unexpected(from.error());
-  const auto to = client::Client::create(parsed.options);
+  const auto to = client::Client::create(destination);
   if (!to) return tl::unexpected(to.error());
   const FileWord word(parsed.until_file);
   FileMark equal(parsed.equal_file);
@@ -52,20 +55,6 @@ client::Outcome<Report> run_import(Parsed& parsed, const DestinationFlags& flags
   return replication::import_keys(**from, **to, parsed.import, control).map(import_report);
 }
 
-// The other way: what this cluster has goes to another one.
-client::Outcome<Report> run_mirror(Parsed& parsed, const DestinationFlags& flags) {
-  const Interruption interruption(-1);  // before the clients start their threads
-  const auto from = client::Client::create(parsed.options);
-  if (!from) return tl::unexpected(from.error());
-  const auto to = client::Client::create(parsed.other_options);
-  if (!to) return tl::unexpected(to.error());
-  parsed.import.meter = parsed.meter;
-  replication::ImportControl control{parsed.progress};
-  control.cutover = interruption.token();
-  const auto migrate = flags.allows_writes ? replication::migrate_unfenced : replication::migrate;
-  return migrate(**from, **to, parsed.import, control).map(import_report);
-}
-
 void add_mirror_command(CLI::App& app, Parsed& parsed) {
   auto* mirror = app.add_subcommand(
       "mirror", "replicate this cluster to another Aspen or etcd cluster until interrupted");
@@ -79,8 +68,9 @@ void add_mirror_command(CLI::App& app, Parsed& parsed) {
     parsed.other_flag = "--to";
     parsed.import.mode = replication::CopyMode::follow;
     if (parsed.replaces) parsed.import.extra_keys = replication::ExtraKeys::remove;
-    parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
-    parsed.command = [&parsed, flags] { return run_mirror(parsed, *flags); };
+    parsed.command = [&parsed, flags] {
+      return run_import(parsed, parsed.options, parsed.other_options, *flags);
+    };
   });
 }
 
@@ -159,8 +149,9 @@ void add_import_command(CLI::App& app, Parsed& parsed) {
     if (parsed.follows) parsed.import.mode = replication::CopyMode::follow;
     if (parsed.replaces) parsed.import.extra_keys = replication::ExtraKeys::remove;
     parsed.other_flag = "--from";
-    parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
-    parsed.command = reported(parsed, [&parsed, flags] { return run_import(parsed, *flags); });
+    parsed.command = reported(parsed, [&parsed, flags] {
+      return run_import(parsed, parsed.other_options, parsed.options, *flags);
+    });
   });
   add_abort_command(*import, parsed);
   add_mirror_command(app, parsed);

@@ -184,7 +184,6 @@ void add_prefix_commands(CLI::App& app, Parsed& parsed) {
       ->excludes("--discard");
   move->callback([&parsed, flags] {
     parsed.other_flag = "--to";
-    parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
     parsed.command = [&parsed, flags] { return run_prefix_move(parsed, *flags); };
   });
   set_client_command(*list, parsed, [](client::Client& client) {

@@ -150,7 +150,6 @@ void add_standby_follow(CLI::App& standby, Parsed& parsed,
     if (arguments->source.empty()) parsed.read_input = [] { return "--from must not be empty"; };
     if (names_location(arguments->source)) parsed.other.endpoints.clear();
     parsed.other_flag = "--from";
-    parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
     parsed.command = [&parsed, arguments] { return run_follow(parsed, *arguments); };
   });
 }
