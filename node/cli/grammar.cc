@@ -37,11 +37,8 @@ void add_completion_command(CLI::App& app, Parsed& parsed) {
   completion->add_option("shell", parsed.value, "the shell")
       ->required()
       ->check(CLI::IsMember({"bash", "zsh"}));
-  set_command(*completion, parsed, Asks::this_machine, [&parsed] {
-    Report report;
-    report.verbatim = completion_script(parsed.value);
-    return report;
-  });
+  set_command(*completion, parsed, Asks::this_machine,
+              [&parsed] { return Report{.verbatim = completion_script(parsed.value)}; });
 }
 
 }  // namespace

@@ -134,12 +134,10 @@ client::Outcome<Report> actors_kill(client::Client& client, const std::string& w
                                        : aspen::v1::KillRequest::HOW_STOP);
   const auto killed = client.kill_actor(0, request);
   if (!killed) return tl::unexpected(killed.error());
-  Report report;
-  report.facts.emplace_back("id", std::uint64_t{killed->actor().id()});
-  report.facts.emplace_back("name", killed->actor().name());
-  report.facts.emplace_back("kind", short_kind(killed->actor().kind()));
-  report.facts.emplace_back("restarts", std::uint64_t{killed->actor().restarts()});
-  return report;
+  return Report{.facts = {{"id", std::uint64_t{killed->actor().id()}},
+                          {"name", killed->actor().name()},
+                          {"kind", short_kind(killed->actor().kind())},
+                          {"restarts", std::uint64_t{killed->actor().restarts()}}}};
 }
 
 }  // namespace aspen::cli

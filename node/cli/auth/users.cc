@@ -92,18 +92,16 @@ client::Outcome<Report> auth_enable(client::Client& client) {
 
 client::Outcome<Report> auth_status(client::Client& client) {
   return client.auth_status().map([](const etcdserverpb::AuthStatusResponse& status) {
-    Report report;
-    report.facts = {{"enabled", status.enabled()}, {"auth_revision", status.authrevision()}};
-    return report;
+    return Report{
+        .facts = {{"enabled", status.enabled()}, {"auth_revision", status.authrevision()}}};
   });
 }
 
 client::Outcome<Report> user_get(client::Client& client, const std::string& name) {
   return client.user(name).map([&name](const etcdserverpb::AuthUserGetResponse& user) {
-    Report report;
-    report.facts = {{"user", name},
-                    {"roles", std::vector<std::string>(user.roles().begin(), user.roles().end())}};
-    return report;
+    return Report{
+        .facts = {{"user", name},
+                  {"roles", std::vector<std::string>(user.roles().begin(), user.roles().end())}}};
   });
 }
 

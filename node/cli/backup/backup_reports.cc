@@ -10,19 +10,13 @@
 namespace aspen::cli {
 namespace {
 
-Report report_with(const Facts& facts) {
-  Report report;
-  report.facts = facts;
-  return report;
-}
-
 Report manifest_report(const std::string& file, const snapshot::Manifest& manifest) {
-  return report_with({{"file", file},
-                      {"cluster_id", to_hex(manifest.cluster.value)},
-                      {"revision", manifest.revision},
-                      {"term", manifest.id.term.value},
-                      {"index", manifest.id.index.value},
-                      {"state_bytes", manifest.size_bytes()}});
+  return Report{.facts = {{"file", file},
+                          {"cluster_id", to_hex(manifest.cluster.value)},
+                          {"revision", manifest.revision},
+                          {"term", manifest.id.term.value},
+                          {"index", manifest.id.index.value},
+                          {"state_bytes", manifest.size_bytes()}}};
 }
 
 void add_window(const std::optional<backup::RestoreWindow>& window, Report& report) {
@@ -67,8 +61,9 @@ Report save_report(const backup::SavedSnapshot& saved) {
 }
 
 Report export_report(const backup::ExportedSnapshot& exported) {
-  Report report = report_with(
-      {{"file", exported.file}, {"revision", exported.revision}, {"bytes", exported.size_bytes}});
+  Report report{.facts = {{"file", exported.file},
+                          {"revision", exported.revision},
+                          {"bytes", exported.size_bytes}}};
   if (!exported.warning.empty()) report.facts.emplace_back("warning", exported.warning);
   return report;
 }
@@ -76,22 +71,22 @@ Report export_report(const backup::ExportedSnapshot& exported) {
 Report verify_report(const std::string& file, const backup::VerifiedSnapshot& found) {
   const auto* etcd = std::get_if<backup::EtcdSnapshot>(&found);
   if (etcd == nullptr) return manifest_report(file, std::get<snapshot::Manifest>(found));
-  Report report = report_with({{"file", file},
-                               {"from", std::string("etcd")},
-                               {"revision", etcd->revision},
-                               {"compacted_revision", etcd->compacted_revision},
-                               {"changes", etcd->changes},
-                               {"leases", etcd->leases}});
+  Report report{.facts = {{"file", file},
+                          {"from", std::string("etcd")},
+                          {"revision", etcd->revision},
+                          {"compacted_revision", etcd->compacted_revision},
+                          {"changes", etcd->changes},
+                          {"leases", etcd->leases}}};
   if (etcd->warning) report.facts.emplace_back("warning", *etcd->warning);
   return report;
 }
 
 Report restore_report(const std::string& member, const backup::RestoredSnapshot& restored) {
-  Report report = report_with({{"cluster_id", to_hex(restored.state.cluster.value)},
-                               {"node_id", to_hex(restored.state.self.id.value)},
-                               {"name", member},
-                               {"revision", restored.state.revision},
-                               {"old_revision", restored.state.source_revision}});
+  Report report{.facts = {{"cluster_id", to_hex(restored.state.cluster.value)},
+                          {"node_id", to_hex(restored.state.self.id.value)},
+                          {"name", member},
+                          {"revision", restored.state.revision},
+                          {"old_revision", restored.state.source_revision}}};
   if (restored.replayed > 0) report.facts.emplace_back("replayed_from_wal", restored.replayed);
   if (restored.warning) report.facts.emplace_back("warning", *restored.warning);
   const data_directory::RestoredAuth& users = restored.state.auth;
@@ -163,15 +158,15 @@ Report backup_restore_report(const std::string& member, const backup::RestoredBa
 }
 
 Report key_report(const std::string& file, const std::string& public_key) {
-  return report_with({{"file", file}, {"public_key", public_key}});
+  return Report{.facts = {{"file", file}, {"public_key", public_key}}};
 }
 
 Report import_report(const replication::ImportResult& result) {
-  return report_with({{"keys", result.keys},
-                      {"revision", result.revision},
-                      {"written", result.written},
-                      {"deleted", result.deleted},
-                      {"leases", result.leases}});
+  return Report{.facts = {{"keys", result.keys},
+                          {"revision", result.revision},
+                          {"written", result.written},
+                          {"deleted", result.deleted},
+                          {"leases", result.leases}}};
 }
 
 Facts row_of(const backup::ArchivedLog& archived) {

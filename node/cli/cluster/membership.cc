@@ -136,11 +136,7 @@ std::vector<std::string> without_scheme(
 }
 
 Report report_of(std::uint64_t node_id, const std::string& name, const std::string& role) {
-  Report report;
-  report.facts.emplace_back("node_id", to_hex(node_id));
-  report.facts.emplace_back("name", name);
-  report.facts.emplace_back("role", role);
-  return report;
+  return Report{.facts = {{"node_id", to_hex(node_id)}, {"name", name}, {"role", role}}};
 }
 
 // A learner whose place is taken has no vote to hand on: it is removed, and the new one learns.
@@ -340,11 +336,9 @@ client::Outcome<Report> transfer_leader(client::Client& client, const std::strin
   }
   const auto response = client.transfer_leadership(to);
   if (!response) return tl::unexpected(response.error());
-  Report report;
-  report.facts.emplace_back("leader", response->leader().name());
-  report.facts.emplace_back("node_id", to_hex(response->leader().node_id()));
-  report.facts.emplace_back("term", std::uint64_t{response->term()});
-  return report;
+  return Report{.facts = {{"leader", response->leader().name()},
+                          {"node_id", to_hex(response->leader().node_id())},
+                          {"term", std::uint64_t{response->term()}}}};
 }
 
 client::Outcome<Report> node_drain(client::Client& client) {

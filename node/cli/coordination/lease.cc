@@ -31,17 +31,14 @@ client::Outcome<Report> lease_grant(client::Client& client, std::int64_t ttl_sec
   request.set_ttl(ttl_seconds);
   const auto granted = client.grant_lease(request, client::Repeat::if_not_applied);
   if (!granted) return tl::unexpected(granted.error());
-  Report report;
-  report.facts = {{"lease", hex_of(granted->id())}, {"ttl_seconds", std::int64_t{granted->ttl()}}};
-  return report;
+  return Report{
+      .facts = {{"lease", hex_of(granted->id())}, {"ttl_seconds", std::int64_t{granted->ttl()}}}};
 }
 
 client::Outcome<Report> lease_revoke(client::Client& client, std::int64_t id) {
   const auto revoked = client.revoke_lease(id);
   if (!revoked) return tl::unexpected(revoked.error());
-  Report report;
-  report.facts = {{"lease", hex_of(id)}, {"revision", revoked->header().revision()}};
-  return report;
+  return Report{.facts = {{"lease", hex_of(id)}, {"revision", revoked->header().revision()}}};
 }
 
 client::Outcome<Report> lease_list(client::Client& client) {

@@ -34,12 +34,12 @@ using Cell = std::variant<std::string, std::uint64_t, std::int64_t, bool, Bytes,
 using Facts = std::vector<std::pair<std::string, Cell>>;
 
 struct Report {
-  Facts facts;
-  std::string list;                  // the rows' JSON key; empty: no rows
-  std::vector<std::string> columns;  // as long as each row
-  std::vector<std::vector<Cell>> rows;
-  std::string note;                // for people: stands above the table, not in JSON
-  std::string others;              // the JSON key of `reports`; empty: there never are any
+  Facts facts{};
+  std::string list{};                  // the rows' JSON key; empty: no rows
+  std::vector<std::string> columns{};  // as long as each row
+  std::vector<std::vector<Cell>> rows{};
+  std::string note{};              // for people: stands above the table, not in JSON
+  std::string others{};            // the JSON key of `reports`; empty: there never are any
   std::vector<Report> reports{};   // the same about others, in tables of their own
   std::string verbatim{};          // the whole output of a report without facts and rows
   std::vector<Report> sections{};  // further lists: in JSON beside `list`

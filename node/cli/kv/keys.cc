@@ -81,9 +81,7 @@ client::Outcome<Report> put(client::Client& client, const std::string& key,
   request.set_lease(lease);
   const auto response = client.put(request);
   if (!response) return tl::unexpected(response.error());
-  Report report;
-  report.facts.emplace_back("revision", response->header().revision());
-  return report;
+  return Report{.facts = {{"revision", response->header().revision()}}};
 }
 
 client::Outcome<Report> del(client::Client& client, const std::string& key, Extent extent) {
@@ -91,10 +89,8 @@ client::Outcome<Report> del(client::Client& client, const std::string& key, Exte
   set_range(request, key, extent);
   const auto response = client.delete_range(request);
   if (!response) return tl::unexpected(response.error());
-  Report report;
-  report.facts.emplace_back("revision", response->header().revision());
-  report.facts.emplace_back("deleted", response->deleted());
-  return report;
+  return Report{
+      .facts = {{"revision", response->header().revision()}, {"deleted", response->deleted()}}};
 }
 
 client::Outcome<Report> txn(client::Client& client, const etcdserverpb::TxnRequest& request) {
@@ -112,10 +108,8 @@ client::Outcome<Report> compact(client::Client& client,
                                 const etcdserverpb::CompactionRequest& request) {
   const auto response = client.compact(request);
   if (!response) return tl::unexpected(response.error());
-  Report report;
-  report.facts.emplace_back("revision", response->header().revision());
-  report.facts.emplace_back("compacted_revision", request.revision());
-  return report;
+  return Report{.facts = {{"revision", response->header().revision()},
+                          {"compacted_revision", request.revision()}}};
 }
 
 }  // namespace aspen::cli

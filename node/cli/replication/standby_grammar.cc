@@ -208,9 +208,7 @@ void add_standby_commands(CLI::App& app, Parsed& parsed) {
   set_client_command(*demote, parsed, [&parsed](client::Client& client) {
     return replication::demote(client).map([&parsed](const v1::StandbyStatus& status) {
       if (parsed.flags.output() == Format::json) return role_report(status);
-      Report report;
-      report.verbatim = status.demotion_token() + "\n";
-      return report;
+      return Report{.verbatim = status.demotion_token() + "\n"};
     });
   });
   add_standby_promote(*standby, parsed, arguments);
