@@ -4,6 +4,8 @@
 #include <array>
 #include <string_view>
 
+#include "node/base/text.h"
+
 namespace aspen::cli {
 namespace {
 
@@ -190,13 +192,10 @@ constexpr auto pages = std::to_array<Page>({
      "keys, revision (source revision that the copy matches), written, deleted, leases"},
 });
 
-std::string indented(std::string_view text, std::string_view indent) {
-  std::string out(indent);
-  for (const char c : text) {
-    out.push_back(c);
-    if (c == '\n') out.append(indent);
-  }
-  return out;
+std::string indented(std::string_view text, const std::string& indent) {
+  std::string out(text);
+  replace_all(out, "\n", "\n" + indent);
+  return indent + out;
 }
 
 std::string below(const Page& page) {

@@ -55,10 +55,7 @@ class SectionParser {
     const std::size_t equals = line.find_first_of("=:");
     if (equals == std::string_view::npos) return nested;  // the continuation of a long value
     if (section_ == nullptr || equals == 0) return false;
-    std::string name(trimmed(line.substr(0, equals)));
-    std::ranges::transform(name, name.begin(), [](char c) {
-      return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    });
+    std::string name = lower_case(trimmed(line.substr(0, equals)));
     (*section_)[nested ? parent_ + "." + name : name] = trimmed(line.substr(equals + 1));
     if (!nested) {
       parent_ = std::move(name);

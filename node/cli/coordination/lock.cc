@@ -44,10 +44,6 @@ struct Keeping {
   std::stop_token lost;
 };
 
-client::Failure not_locked(std::string message) {
-  return {client::Conclusion::refused, std::move(message), "", Code::ok};
-}
-
 client::Failure loss_of(const client::Place& place, const client::HeldLease& lease) {
   const std::string why = lease.lost().stop_requested() || lease.expired()
                               ? "the lease expired, was revoked, or could not be renewed"
@@ -64,19 +60,20 @@ bool show(const client::HeldLease& lease, const client::Place& place,
   return feed.show(row);
 }
 
-client::Failure not_runnable(const std::string& program, int error) {
-  return not_locked("cannot run " + program + ": " + std::strerror(error));
+tl::unexpected<client::Failure> not_runnable(const std::string& program, int error) {
+  return client::refused("cannot run " + program + ": " + std::strerror(error));
 }
 
 // Why the turn has not come.
-client::Failure gave_up(const client::HeldLease& lease, const std::string& name, const Live& live) {
+tl::unexpected<client::Failure> gave_up(const client::HeldLease& lease, const std::string& name,
+                                        const Live& live) {
   if (live.interruption.token().stop_requested()) {
-    return not_locked("interrupted while waiting for " + name);
+    return client::refused("interrupted while waiting for " + name);
   }
   if (lease.lost().stop_requested()) {
-    return not_locked("lost the lease while waiting for " + name);
+    return client::refused("lost the lease while waiting for " + name);
   }
-  return not_locked("timed out (--wait): another client still holds " + name);
+  return client::refused("timed out (--wait): another client still holds " + name);
 }
 
 // Blocks until it is the place's turn and gives the revision at which it was.
@@ -94,7 +91,7 @@ client::Outcome<std::int64_t> wait_in_line(client::Client& client, const client:
     });
   }
   auto turn = client::wait_for_turn(client, place, stop.token());
-  if (turn && *turn == 0) return tl::unexpected(gave_up(lease, place.name, waiting.live));
+  if (turn && *turn == 0) return gave_up(lease, place.name, waiting.live);
   return turn;
 }
 
@@ -121,9 +118,7 @@ client::Outcome<int> run_program(client::Client& client, const std::vector<std::
   });
   const auto started = Program::start(words, variables, keeping.lease.grace());
   starting.set_value(started.program.get());
-  if (started.program == nullptr) {
-    return tl::unexpected(not_runnable(words.front(), started.error));
-  }
+  if (started.program == nullptr) return not_runnable(words.front(), started.error);
   Program& program = *started.program;
   if (interruption.token().stop_requested()) program.forward({SIGTERM});
   int status = 0;
@@ -172,9 +167,7 @@ client::Outcome<int> hold(client::Client& client, const HoldArguments& arguments
   if (!arguments.program.empty()) {
     // Before the wait, which may take hours.
     const std::string& program = arguments.program.front();
-    if (const int error = Program::find(program); error != 0) {
-      return tl::unexpected(not_runnable(program, error));
-    }
+    if (const int error = Program::find(program); error != 0) return not_runnable(program, error);
   }
   const auto lease = client::HeldLease::grant(client, arguments.ttl);
   if (!lease) return tl::unexpected(lease.error());

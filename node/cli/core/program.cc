@@ -12,6 +12,7 @@
 #include <cstdlib>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 #include "node/cli/core/reaper.h"
 
 namespace aspen::cli {
@@ -67,15 +68,11 @@ int Program::find(const std::string& word) {
     return ::access(word.c_str(), X_OK) == 0 ? 0 : errno;
   }
   const char* const path = std::getenv("PATH");
-  std::string folders = path != nullptr ? path : "/bin:/usr/bin";
   int error = ENOENT;
-  for (std::size_t end = 0; end != std::string::npos; folders.erase(0, end + 1)) {
-    end = folders.find(':');
-    const std::string folder = folders.substr(0, end);
-    const std::string file = (folder.empty() ? "." : folder) + "/" + word;
+  for (const std::string_view folder : split_at(path != nullptr ? path : "/bin:/usr/bin", ":")) {
+    const std::string file = std::string(folder.empty() ? "." : folder) + "/" + word;
     if (::access(file.c_str(), X_OK) == 0) return 0;
     if (errno == EACCES) error = EACCES;
-    if (end == std::string::npos) break;
   }
   return error;
 }
