@@ -57,14 +57,10 @@ client::Outcome<aspen::v1::StateResponse> known_state(client::Client& client) {
 }
 
 // `attempt(state)` builds its request on the state it is given.
-template <class Response, class Attempt>
-client::Outcome<Response> on_newest_state(client::Client& client, const Progress& progress,
-                                          const Attempt& attempt) {
+auto on_newest_state(client::Client& client, const Progress& progress, const auto& attempt) {
   std::string told;
   int attempts = 0;
-  const auto call = [&]() -> client::Outcome<Response> {
-    return known_state(client).and_then(attempt);
-  };
+  const auto call = [&] { return known_state(client).and_then(attempt); };
   return retry(retry_interval, call, [&](const client::Failure& failure) {
     if (!passes(failure) || ++attempts == attempts_max) return false;
     if (std::exchange(told, failure.message) != failure.message) progress("waiting: " + told);
@@ -72,15 +68,17 @@ client::Outcome<Response> on_newest_state(client::Client& client, const Progress
   });
 }
 
+Report report_of(std::uint64_t node_id, const std::string& name, const std::string& role) {
+  return Report{.facts = {{"node_id", to_hex(node_id)}, {"name", name}, {"role", role}}};
+}
+
 // A learner that lags is waited for.
-client::Outcome<etcdserverpb::MemberPromoteResponse> promote(client::Client& client,
-                                                             const aspen::v1::Member& member,
-                                                             const CatchUp& catch_up,
-                                                             const Progress& progress) {
+client::Outcome<Report> promote(client::Client& client, const aspen::v1::Member& member,
+                                const CatchUp& catch_up, const Progress& progress) {
   const auto until = std::chrono::steady_clock::now() + catch_up.wait;
   std::string told;
   const auto call = [&] { return client.promote(member.node_id()); };
-  return retry(retry_interval, call, [&](client::Failure& failure) {
+  const auto promoted = retry(retry_interval, call, [&](client::Failure& failure) {
     const bool waits = failure.reason == Reason::learner_behind;
     if (!waits && !passes(failure)) return false;
     if (std::chrono::steady_clock::now() >= until) {
@@ -94,6 +92,9 @@ client::Outcome<etcdserverpb::MemberPromoteResponse> promote(client::Client& cli
     catch_up.observe(client, member);
     return true;
   });
+  if (!promoted) return tl::unexpected(promoted.error());
+  progress(called(member) + " is a voter");
+  return report_of(member.node_id(), member.name(), "voter");
 }
 
 // The member that `who` stands for beside `fresh`, which may have the same name.
@@ -111,18 +112,17 @@ client::Outcome<aspen::v1::ChangeMembershipResponse> exchange(client::Client& cl
                                                               const aspen::v1::Member& lost,
                                                               const aspen::v1::Member& fresh,
                                                               const Progress& progress) {
-  return on_newest_state<aspen::v1::ChangeMembershipResponse>(
-      client, progress, [&](const aspen::v1::StateResponse& state) {
-        aspen::v1::ChangeMembershipRequest request;
-        *request.mutable_expect() = state.config_id();
-        request.set_leaving(aspen::v1::ChangeMembershipRequest::LEAVING_REMOVED);
-        for (const auto& member : state.members()) {
-          const bool votes = member.role() == aspen::v1::MEMBER_ROLE_VOTER;
-          if (votes && member.node_id() != lost.node_id()) request.add_voters(member.node_id());
-        }
-        request.add_voters(fresh.node_id());
-        return client.change_membership(request);
-      });
+  return on_newest_state(client, progress, [&](const aspen::v1::StateResponse& state) {
+    aspen::v1::ChangeMembershipRequest request;
+    *request.mutable_expect() = state.config_id();
+    request.set_leaving(aspen::v1::ChangeMembershipRequest::LEAVING_REMOVED);
+    for (const auto& member : state.members()) {
+      const bool votes = member.role() == aspen::v1::MEMBER_ROLE_VOTER;
+      if (votes && member.node_id() != lost.node_id()) request.add_voters(member.node_id());
+    }
+    request.add_voters(fresh.node_id());
+    return client.change_membership(request);
+  });
 }
 
 std::vector<std::string> without_scheme(
@@ -133,10 +133,6 @@ std::vector<std::string> without_scheme(
     addresses.push_back(at == std::string::npos ? url : url.substr(at + 3));
   }
   return addresses;
-}
-
-Report report_of(std::uint64_t node_id, const std::string& name, const std::string& role) {
-  return Report{.facts = {{"node_id", to_hex(node_id)}, {"name", name}, {"role", role}}};
 }
 
 // A learner whose place is taken has no vote to hand on: it is removed, and the new one learns.
@@ -268,7 +264,7 @@ client::Outcome<Report> member_add(client::Client& client, const AddArguments& a
   spec.set_peer_address(arguments.member.peer_address);
   for (const auto& address : arguments.member.client_addresses) spec.add_client_addresses(address);
   progress("adding " + arguments.member.name + " as a learner");
-  const auto added = on_newest_state<aspen::v1::AddLearnerResponse>(
+  const auto added = on_newest_state(
       client, progress,
       [&](const aspen::v1::StateResponse& state) -> client::Outcome<aspen::v1::AddLearnerResponse> {
         const auto replaced = replaced_id(state, arguments);
@@ -288,10 +284,7 @@ client::Outcome<Report> member_add(client::Client& client, const AddArguments& a
     return report_of(member.node_id(), member.name(), "learner");
   }
   if (!arguments.replaces.empty()) return finish_replacing(client, member, arguments, progress);
-  const auto promoted = promote(client, member, arguments.catch_up, progress);
-  if (!promoted) return tl::unexpected(promoted.error());
-  progress(called(member) + " is a voter");
-  return report_of(member.node_id(), member.name(), "voter");
+  return promote(client, member, arguments.catch_up, progress);
 }
 
 client::Outcome<Report> member_promote(client::Client& client, const std::string& who,
@@ -300,16 +293,13 @@ client::Outcome<Report> member_promote(client::Client& client, const std::string
   if (!state) return tl::unexpected(state.error());
   const auto member = find(*state, who);
   if (!member) return tl::unexpected(member.error());
-  const auto promoted = promote(client, *member, catch_up, progress);
-  if (!promoted) return tl::unexpected(promoted.error());
-  progress(called(*member) + " is a voter");
-  return report_of(member->node_id(), member->name(), "voter");
+  return promote(client, *member, catch_up, progress);
 }
 
 client::Outcome<Report> member_remove(client::Client& client, const std::string& who,
                                       const Progress& progress) {
   aspen::v1::Member member;
-  const auto removed = on_newest_state<aspen::v1::RemoveNodeResponse>(
+  const auto removed = on_newest_state(
       client, progress,
       [&](const aspen::v1::StateResponse& state) -> client::Outcome<aspen::v1::RemoveNodeResponse> {
         const auto found = find(state, who);
