@@ -30,9 +30,7 @@ Outcome<void> wait_for_delete(Client& client, const std::string& key, std::int64
   range.set_key(key);
   range.set_start_revision(after + 1);
   range.add_filters(etcdserverpb::WatchCreateRequest::NOPUT);
-  const auto changes = Watch(client, range).next(stop);
-  if (!changes) return tl::unexpected(changes.error());
-  return {};
+  return Watch(client, range).next(stop).map([](const auto&) {});
 }
 
 }  // namespace

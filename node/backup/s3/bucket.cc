@@ -154,9 +154,7 @@ Result<void> Bucket::put(const std::string& key, std::string_view content) {
   Request request{"PUT", url_of(key)};
   request.headers = content_headers(md5_base64(content));
   request.body = content;
-  const auto answer = ask(request, "s3:PutObject");
-  if (!answer) return tl::unexpected<Error>(answer.error());
-  return {};
+  return ask(request, "s3:PutObject").map([](const Answer&) {});
 }
 
 Result<void> Bucket::remove(const std::string& key) {
@@ -238,10 +236,8 @@ Result<bool> Bucket::holds(const Upload& upload) {
 }
 
 Result<void> Bucket::abandon(const Upload& upload) {
-  const auto answer =
-      ask({"DELETE", url_of(upload.key), query_of(upload)}, "s3:AbortMultipartUpload");
-  if (!answer) return tl::unexpected<Error>(answer.error());
-  return {};
+  const Request request{"DELETE", url_of(upload.key), query_of(upload)};
+  return ask(request, "s3:AbortMultipartUpload").map([](const Answer&) {});
 }
 
 Result<std::vector<Bucket::Upload>> Bucket::uploads_older_than(const std::string& prefix,

@@ -401,9 +401,7 @@ Outcome<void> fence_writes(client::Client& client) {
   request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
   request.set_memberid(members->header().member_id());
   request.set_alarm(etcdserverpb::NOSPACE);
-  const auto raised = client.alarm(request);
-  if (!raised) return tl::unexpected(raised.error());
-  return {};
+  return client.alarm(request).map([](const auto&) {});
 }
 
 }  // namespace aspen::replication

@@ -63,9 +63,7 @@ Outcome<void> renew_or_grant(client::Client& to, std::int64_t id, std::int64_t t
     const auto renewed = to.renew_lease(id);
     if (renewed && renewed->ttl() > 0)
       return renewed->ttl() == ttl_s ? Outcome<void>() : refuse_foreign(to, id, prefix);
-    const auto granted = to.grant_lease(request, client::Repeat::freely);
-    if (!granted) return tl::unexpected(granted.error());
-    return {};
+    return to.grant_lease(request, client::Repeat::freely).map([](const auto&) {});
   };
   return retry_transient(make, {}, grant_may_pass);
 }
