@@ -8,15 +8,11 @@
 
 #include "node/auth/fences.h"
 #include "node/base/bytes.h"
+#include "node/base/fields.h"
 #include "node/base/replication.h"
 
 namespace aspen::auth {
 namespace {
-
-template <class M, class T>
-concept Is = std::is_same_v<std::remove_const_t<M>, T>;
-template <class T>
-concept Scalar = std::is_integral_v<T> || std::is_enum_v<T>;
 
 // The fields of each type in their order, for both directions.
 void fields(auto& io, Is<Permission> auto& m) {
@@ -90,65 +86,30 @@ void fields(auto& io, Is<Replication> auto& m) {
   io.require(!m.timelines.empty());
 }
 
-struct Encoder {
-  Writer out;
-
-  void operator()(const auto&... each) { (put(each), ...); }
-  void require(bool /*condition*/) {}
-
-  void put(const std::string& text) { out.bytes(text); }
+// Every number is a varint, and must fit its type.
+struct Varints {
+  static void put(Writer& out, auto value) { out.varint(static_cast<std::uint64_t>(value)); }
   template <class T>
-  void put(const std::vector<T>& items) {
-    out.varint(items.size());
-    for (const T& item : items) put(item);
+  static void get(Reader& in, T& value) {
+    const std::uint64_t number = in.varint();
+    value = static_cast<T>(number);
+    if (static_cast<std::uint64_t>(value) != number) in.fail();
   }
-  template <class T>
-  void put(const T& value) {
-    if constexpr (Scalar<T>) {
-      out.varint(static_cast<std::uint64_t>(value));
-    } else {
-      fields(*this, value);
-    }
-  }
-};
-
-struct Decoder {
-  Reader in;
-
-  void operator()(auto&... each) { (get(each), ...); }
-  void require(bool condition) {
-    if (!condition) in.fail();
-  }
-
-  void get(std::string& text) { text = in.bytes(); }
-  template <class T>
-  void get(std::vector<T>& items) {
-    for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) get(items.emplace_back());
-  }
-  template <class T>
-  void get(T& value) {
-    if constexpr (Scalar<T>) {
-      const std::uint64_t number = in.varint();
-      value = static_cast<T>(number);
-      require(static_cast<std::uint64_t>(value) == number);
-    } else {
-      fields(*this, value);
-    }
-  }
+  static void parts(auto& io, auto& m) { fields(io, m); }
 };
 
 }  // namespace
 
 template <class T>
 std::string encode(const T& value) {
-  Encoder encoder;
+  BasicFieldWriter<Varints> encoder;
   encoder(value);
   return encoder.out.take();
 }
 
 template <class T>
 Result<T> decode(std::string_view text) {
-  Decoder decoder{Reader(text)};
+  BasicFieldReader<Varints> decoder{Reader(text)};
   T value{};
   decoder(value);
   if (!decoder.in.done()) return fail(Code::corrupt, "malformed user, role or caller");
