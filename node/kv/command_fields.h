@@ -12,39 +12,25 @@
 namespace aspen::kv {
 
 inline constexpr auto put_fields = [](auto& io, auto& m) {
-  io.text(m.key);
+  io(m.key);
   io.value(m);
-  io.number(m.lease);
+  io(m.lease);
   io.flags(m.prev_kv, m.ignore_value, m.ignore_lease);
 };
 
 inline constexpr auto delete_range_fields = [](auto& io, auto& m) {
-  io.text(m.key);
-  io.text(m.range_end);
+  io(m.key, m.range_end);
   io.flags(m.prev_kv);
 };
 
 inline constexpr auto range_fields = [](auto& io, auto& m) {
-  io.text(m.key);
-  io.text(m.range_end);
-  io.number(m.limit);
-  io.number(m.revision);
-  io.number(m.sort_order);
-  io.number(m.sort_target);
+  io(m.key, m.range_end, m.limit, m.revision, m.sort_order, m.sort_target);
   io.flags(m.serializable, m.keys_only, m.count_only);
-  io.number(m.min_mod_revision);
-  io.number(m.max_mod_revision);
-  io.number(m.min_create_revision);
-  io.number(m.max_create_revision);
+  io(m.min_mod_revision, m.max_mod_revision, m.min_create_revision, m.max_create_revision);
 };
 
 inline constexpr auto compare_fields = [](auto& io, auto& m) {
-  io.number(m.result);
-  io.number(m.target);
-  io.text(m.key);
-  io.text(m.range_end);
-  io.number(m.number);
-  io.text(m.value);
+  io(m.result, m.target, m.key, m.range_end, m.number, m.value);
 };
 
 // The operations of a transaction have the tags of the command table, which defines these.
@@ -60,28 +46,26 @@ inline constexpr auto txn_fields = [](auto& io, auto& m) {
 };
 
 inline constexpr auto compact_fields = [](auto& io, auto& m) {
-  io.number(m.revision);
+  io(m.revision);
   io.flags(m.physical);
 };
 
 inline constexpr auto lease_grant_fields = [](auto& io, auto& m) {
-  io.number(m.id);
-  io.number(m.ttl_s);
+  io(m.id, m.ttl_s);
   // A longer one would leave the lease clock's range.
   io.require(m.id != 0 && m.ttl_s > 0 && m.ttl_s <= limits::lease_seconds_max);
 };
 
-inline constexpr auto lease_revoke_fields = [](auto& io, auto& m) { io.number(m.id); };
+inline constexpr auto lease_revoke_fields = [](auto& io, auto& m) { io(m.id); };
 
 inline constexpr auto lease_renew_fields = [](auto& io, auto& m) {
-  io.list(m.ids, limits::lease_renewals_max, [](auto& same, auto& id) { same.number(id); });
+  io.list(m.ids, limits::lease_renewals_max, [](auto& same, auto& id) { same(id); });
 };
 
 inline constexpr auto no_fields = [](auto& /*io*/, auto& /*m*/) {};
 
 inline constexpr auto erase_fields = [](auto& io, auto& m) {
-  io.text(m.key);
-  io.text(m.range_end);
+  io(m.key, m.range_end);
   io.require(!m.key.empty());
 };
 
@@ -93,7 +77,7 @@ inline constexpr auto alarm_fields = [](auto& io, auto& m) {
 };
 
 inline void encode_auth(FieldWriter& io, const AuthRequest& request) {
-  io.text(auth::encode(request.change));
+  io(auth::encode(request.change));
 }
 
 inline void decode_auth(FieldReader& io, AuthRequest& request) {
@@ -103,49 +87,34 @@ inline void decode_auth(FieldReader& io, AuthRequest& request) {
 }
 
 inline constexpr auto fence_fields = [](auto& io, auto& m) {
-  io.text(m.fence.prefix);
+  io(m.fence.prefix);
   io.byte(m.fence.state);
-  io.number(m.fence.token);
-  io.number(m.fence.return_revision);
-  io.number(m.fence.frozen_at);
-  io.number(m.revision_min);
+  io(m.fence.token, m.fence.return_revision, m.fence.frozen_at, m.revision_min);
   io.flags(m.require_empty);
   io.require(validate_fence(m).has_value());
 };
 
 inline constexpr auto fenced_txn_fields = [](auto& io, auto& m) {
-  io.text(m.prefix);
-  io.number(m.token);
+  io(m.prefix, m.token);
   txn_fields(io, m.txn);
 };
 
 inline constexpr auto role_fields = [](auto& io, auto& m) {
   io.byte(m.action);
-  io.number(m.self.value);
-  io.number(m.timeline);
-  io.number(m.nonce);
-  io.number(m.unix_ms);
-  io.text(m.source);
-  io.number(m.token.cluster.value);
-  io.number(m.token.timeline);
-  io.number(m.token.revision);
-  io.number(m.token.nonce);
-  io.number(m.revision_bump);
+  io(m.self.value, m.timeline, m.nonce, m.unix_ms, m.source, m.token.cluster.value,
+     m.token.timeline, m.token.revision, m.token.nonce, m.revision_bump);
   io.require(validate_role_change(m).has_value());
 };
 
 inline constexpr auto replay_fields = [](auto& io, auto& m) {
-  io.number(m.step.session);
-  io.number(m.step.sequence);
-  io.number(m.part);
+  io(m.step.session, m.step.sequence, m.part);
   io.flags(m.more, m.frees_space);
-  io.text(m.data);
+  io(m.data);
   io.require(validate_replay(m).has_value());
 };
 
 inline constexpr auto replay_erase_fields = [](auto& io, auto& m) {
-  io.number(m.step.session);
-  io.number(m.step.sequence);
+  io(m.step.session, m.step.sequence);
   erase_fields(io, m.erase);
 };
 

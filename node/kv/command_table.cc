@@ -290,13 +290,12 @@ std::size_t etcd_size_bytes(const Request& request) {
 }
 
 std::string encode_request(const Request& request, const auth::Caller* caller) {
-  Writer out;
+  FieldWriter io;
   const std::string front = caller == nullptr ? std::string() : encode_caller(*caller);
   // Enough for ordinary requests, so that a value is not copied again as the text grows.
   constexpr std::size_t slack_bytes = 64;
-  out.reserve(front.size() + etcd_size_bytes(request) + slack_bytes);
-  out.raw(front);
-  FieldWriter io{out};
+  io.out.reserve(front.size() + etcd_size_bytes(request) + slack_bytes);
+  io.out.raw(front);
   if (const auto* txn = std::get_if<TxnRequest>(&request); txn != nullptr && is_wide(*txn)) {
     io.byte(wide_txn_tag);
     txn_fields(io, *txn);
@@ -307,23 +306,23 @@ std::string encode_request(const Request& request, const auth::Caller* caller) {
   } else {
     std::visit([&io](const auto& one) { write_tagged(io, one); }, request);
   }
-  ASPEN_ASSERT(out.size() > 0);
-  return out.take();
+  ASPEN_ASSERT(io.out.size() > 0);
+  return io.out.take();
 }
 
 Result<Request> decode_request(std::string_view text, const Bytes* source) {
   ASPEN_ASSERT(source == nullptr || source->size() >= text.size());
-  Reader in(text);
-  const std::uint8_t tag = in.u8();
+  FieldReader io{{Reader(text)}};
+  io.source = source;
+  const std::uint8_t tag = io.in.u8();
   const TagEntry& entry = entries_by_tag[tag];
-  FieldReader io{.in = in, .source = source};
   Request request;
   io.require(entry.format != 0);
-  if (in.ok()) entry.decode(io, request);
+  if (io.in.ok()) entry.decode(io, request);
   const bool replaces = (tag >= long_name_tag && tag <= rotating_replay_tag) ||
                         tag == whole_fence_tag || tag == whole_fenced_txn_tag;
   io.require(replacing_tag(request) == (replaces ? tag : tag_none));
-  if (!in.done()) return fail(Code::corrupt, "malformed request in a command");
+  if (!io.in.done()) return fail(Code::corrupt, "malformed request in a command");
   return request;
 }
 

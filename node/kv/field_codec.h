@@ -1,35 +1,41 @@
-// Writes and reads the fields of a request. Both classes have the same calls, so one generic
-// function per request lists its fields for both directions, and the two cannot drift apart.
+// The field codec of commands, journal entries and replication batches.
 //
-// Owner: one call of the codec. A FieldReader takes hostile bytes: after a failure it reads zeros,
-// and its caller checks the Reader once, at the end.
+// Owner: one call of the codec.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "node/base/bytes.h"
+#include "node/base/fields.h"
 #include "node/base/ids.h"
 #include "node/base/limits.h"
 #include "node/kv/messages.h"
 
 namespace aspen::kv {
 
-struct FieldWriter {
-  Writer& out;
-  static constexpr std::size_t operations_max = limits::txn_operations_ceiling;
-
-  void text(const std::string& v) { out.bytes(v); }
-  void value(const PutRequest& put) { out.bytes(put.value_view()); }
-  void id(NodeId v) { out.varint(v.value); }
-  void byte(auto v) { out.u8(static_cast<std::uint8_t>(v)); }
-  // A signed integer or enumeration, in zigzag encoding: small numbers of either sign stay short.
-  void number(auto v) {
+// Integers and enumerations in zigzag encoding: small numbers of either sign stay short.
+struct Zigzag {
+  static void put(Writer& out, auto v) {
     const auto wide = static_cast<std::int64_t>(v);
     out.varint((static_cast<std::uint64_t>(wide) << 1U) ^ static_cast<std::uint64_t>(wide >> 63U));
   }
+  template <class T>
+  static void get(Reader& in, T& v) {
+    const std::uint64_t bits = in.varint();
+    const auto wide = static_cast<std::int64_t>((bits >> 1U) ^ (~(bits & 1U) + 1U));
+    v = static_cast<T>(wide);
+    if (static_cast<std::int64_t>(v) != wide) in.fail();
+  }
+};
+
+struct FieldWriter : BasicFieldWriter<Zigzag> {
+  static constexpr std::size_t operations_max = limits::txn_operations_ceiling;
+
+  void value(const PutRequest& request) { out.bytes(request.value_view()); }
+  void id(NodeId v) { out.varint(v.value); }
+  void byte(auto v) { out.u8(static_cast<std::uint8_t>(v)); }
   // One byte; the first flag is its lowest bit.
   void flags(auto... each) {
     unsigned bits = 0;
@@ -42,33 +48,23 @@ struct FieldWriter {
     out.varint(items.size());
     for (const T& item : items) fields(*this, item);
   }
-  void require(bool /*condition*/) {}
 };
 
-struct FieldReader {
-  Reader& in;
+struct FieldReader : BasicFieldReader<Zigzag> {
   std::size_t depth = 0;  // of lists within lists
   std::size_t operations_max = limits::txn_operations_max;
   const Bytes* source =
       nullptr;  // ends where the input ends; values share it. Null: they are copied
 
-  void text(std::string& v) { v = in.bytes(); }
-  void value(PutRequest& put) {
-    if (source == nullptr) return text(put.value);
+  void value(PutRequest& request) {
+    if (source == nullptr) return get(request.value);
     const std::size_t size = in.bytes().size();
-    if (size > 0) put.shared_value = source->slice(source->size() - in.left() - size, size);
+    if (size > 0) request.shared_value = source->slice(source->size() - in.left() - size, size);
   }
   void id(NodeId& v) { v = NodeId(in.varint()); }
   template <class T>
   void byte(T& v) {
     v = static_cast<T>(in.u8());
-  }
-  template <class T>
-  void number(T& v) {
-    const std::uint64_t bits = in.varint();
-    const auto wide = static_cast<std::int64_t>((bits >> 1U) ^ (~(bits & 1U) + 1U));
-    v = static_cast<T>(wide);
-    require(static_cast<std::int64_t>(v) == wide);
   }
   void flags(auto&... each) {
     unsigned bits = in.u8();
@@ -83,9 +79,6 @@ struct FieldReader {
     ++depth;
     for (std::uint64_t i = 0; i < count && in.ok(); ++i) fields(*this, items.emplace_back());
     --depth;
-  }
-  void require(bool condition) {
-    if (!condition) in.fail();
   }
 };
 

@@ -19,21 +19,15 @@ namespace {
 
 constexpr auto journal_fields = [](auto& io, auto& m) {
   constexpr std::size_t items_max = std::size_t{1} << 22U;
-  constexpr auto name = [](auto& same, auto& text) { same.text(text); };
+  constexpr auto name = [](auto& same, auto& text) { same(text); };
   io.byte(m.kind);
-  io.number(m.revision);
-  io.number(m.timeline);
-  io.number(m.index);
-  io.number(m.unix_ms);
-  io.number(m.gap_from);
+  io(m.revision, m.timeline, m.index, m.unix_ms, m.gap_from);
   io.list(m.leases, items_max, replicated_lease_fields);
   io.flags(m.has_fences, m.on_standby);
-  io.text(m.fences);
-  io.text(m.policy);
-  io.number(m.policy_base);
+  io(m.fences, m.policy, m.policy_base);
   io.list(m.deleted_users, items_max, name);
   io.list(m.deleted_roles, items_max, name);
-  io.number(m.earliest_ms);
+  io(m.earliest_ms);
   io.require(m.kind <= JournalEntry::Kind::demotion && m.revision > 0 && m.unix_ms >= 0);
 };
 
@@ -48,22 +42,21 @@ void JournalEntry::set_policy(auth::Update update, std::uint64_t base) {
 }
 
 std::string encode(const JournalEntry& entry) {
-  Writer out;
-  FieldWriter io{out};
+  FieldWriter io;
   journal_fields(io, entry);
-  return out.take();
+  return io.out.take();
 }
 
 Result<std::vector<JournalEntry>> decode_journal(std::string_view text) {
-  Reader in(text);
-  FieldReader io{in};
+  FieldReader io{{Reader(text)}};
   std::vector<JournalEntry> entries;
-  while (in.ok() && in.left() > 0) {
+  while (io.in.ok() && io.in.left() > 0) {
     journal_fields(io, entries.emplace_back());
     for (const ReplicatedLease& each : entries.back().leases)
       io.require(decode_role_ids(each.roles).has_value());
   }
-  if (!in.ok()) return fail(Code::corrupt, "the journal of leases, users and fences is malformed");
+  if (!io.in.ok())
+    return fail(Code::corrupt, "the journal of leases, users and fences is malformed");
   return entries;
 }
 

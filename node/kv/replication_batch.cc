@@ -20,56 +20,42 @@ bool is_revision(Revision revision) {
 }
 
 constexpr auto change_fields = [](auto& io, auto& m) {
-  io.text(m.key);
-  io.number(m.mod_revision);
-  io.number(m.version);
+  io(m.key, m.mod_revision, m.version);
   io.require(!m.key.empty() && m.version >= 0);
   if (m.version == 0) return;
-  io.number(m.create_revision);
-  io.number(m.lease);
-  io.text(m.value);
+  io(m.create_revision, m.lease, m.value);
 };
 
 constexpr auto copied_row_fields = [](auto& io, auto& m) {
-  io.text(m.key);
-  io.text(m.value);
+  io(m.key, m.value);
   io.require(!m.key.empty() && copied_tables.find(m.key.front()) != std::string_view::npos);
 };
 
 constexpr auto source_fields = [](auto& io, auto& m) {
-  io.number(m.cluster.value);
+  io(m.cluster.value);
   io.byte(m.role);
-  io.number(m.revision);
-  io.number(m.compact_revision);
+  io(m.revision, m.compact_revision);
   io.list(m.timelines, batch_items_max, [](auto& same, auto& timeline) {
-    same.number(timeline.cluster.value);
-    same.number(timeline.after);
-    same.number(timeline.nonce);
+    same(timeline.cluster.value, timeline.after, timeline.nonce);
   });
-  io.number(m.nonce);
-  io.number(m.policy_version);
-  io.number(m.history_after);
+  io(m.nonce, m.policy_version, m.history_after);
   io.require(m.role <= ClusterRole::copying && is_revision(m.revision) && !m.timelines.empty());
 };
 
 constexpr auto batch_fields = [](auto& io, auto& m) {
   io.byte(m.kind);
   source_fields(io, m.source);
-  io.number(m.synced_ms);
-  io.number(m.after);
-  io.number(m.through);
+  io(m.synced_ms, m.after, m.through);
   io.list(m.changes, batch_items_max, change_fields);
-  io.text(m.erase.key);
-  io.text(m.erase.range_end);
+  io(m.erase.key, m.erase.range_end);
   io.list(m.leases, batch_items_max, replicated_lease_fields);
-  io.text(m.policy);
-  io.text(m.token_key);
+  io(m.policy, m.token_key);
   io.flags(m.sync.present);
   io.list(m.sync.leases, batch_items_max, replicated_lease_fields);
-  io.text(m.sync.fences);
-  io.list(m.sync.lineage, batch_items_max, [](auto& same, auto& id) { same.number(id.value); });
+  io(m.sync.fences);
+  io.list(m.sync.lineage, batch_items_max, [](auto& same, auto& id) { same(id.value); });
   io.list(m.rows, batch_items_max, copied_row_fields);
-  io.text(m.state_row);
+  io(m.state_row);
 };
 
 bool is_sound(const ReplicationBatch& batch) {
@@ -85,24 +71,23 @@ bool is_sound(const ReplicationBatch& batch) {
 
 std::string encode(const ReplicationBatch& batch) {
   ASPEN_ASSERT(is_sound(batch));
-  Writer out;
-  out.u8(batch_format);
-  FieldWriter io{out};
+  FieldWriter io;
+  io.byte(batch_format);
   batch_fields(io, batch);
-  return out.take();
+  return io.out.take();
 }
 
 Result<ReplicationBatch> decode_batch(std::string_view text) {
-  Reader in(text);
-  const std::uint8_t format = in.u8();
+  FieldReader io{{Reader(text)}};
+  const std::uint8_t format = io.in.u8();
   if (format > batch_format) {
     return fail(Code::unsupported,
                 "etcdserver: the replication batch has a newer format: upgrade the standby first");
   }
   ReplicationBatch batch;
-  FieldReader io{in};
   batch_fields(io, batch);
-  if (format == 0 || !in.done() || !is_sound(batch)) return tl::unexpected(errors::invalid_batch);
+  if (format == 0 || !io.in.done() || !is_sound(batch))
+    return tl::unexpected(errors::invalid_batch);
   ASPEN_ASSERT(!batch.source.timelines.empty());
   return batch;
 }

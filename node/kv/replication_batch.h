@@ -29,9 +29,7 @@ struct ReplicatedLease {
 
 // For field_codec.h.
 inline constexpr auto replicated_lease_fields = [](auto& io, auto& m) {
-  io.number(m.id);
-  io.number(m.ttl_s);
-  io.text(m.roles);
+  io(m.id, m.ttl_s, m.roles);
   io.require(m.id != 0 && m.ttl_s >= 0 && m.ttl_s <= limits::lease_seconds_max);
 };
 
