@@ -26,16 +26,12 @@ constexpr std::size_t id_row_bytes = 2 + 8;
 constexpr Error malformed_auth_row{Code::corrupt, "state store: malformed user or role row"};
 
 std::string id_row(std::string_view kind, std::uint64_t id) {
-  std::string row(kind);
-  for (int shift = 56; shift >= 0; shift -= 8) row.push_back(static_cast<char>(id >> shift));
-  return row;
+  return std::string(kind) + to_big_endian(id);
 }
 
 std::uint64_t id_of_row(std::string_view row) {
   ASPEN_ASSERT(row.size() == id_row_bytes);
-  std::uint64_t id = 0;
-  for (const char c : row.substr(2)) id = id << 8U | static_cast<unsigned char>(c);
-  return id;
+  return from_big_endian(row.substr(2));
 }
 
 using RowVisitor = std::function<Result<void>(std::string_view row, std::string_view text)>;

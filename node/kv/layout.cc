@@ -4,6 +4,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
+#include "node/base/key_prefix.h"
 #include "node/base/limits.h"
 
 namespace aspen::kv::layout {
@@ -23,21 +24,6 @@ constexpr std::size_t change_row_bytes = 1 + 8 + 4;
 constexpr std::size_t erased_range_row_bytes = 1 + 8;
 constexpr std::size_t lease_row_bytes = 1 + 8;
 constexpr std::size_t attached_prefix_bytes = 1 + 8;
-
-void append_be64(std::string& out, std::uint64_t v) {
-  for (int shift = 56; shift >= 0; shift -= 8) out.push_back(static_cast<char>(v >> shift));
-}
-
-void append_be32(std::string& out, std::uint32_t v) {
-  for (int shift = 24; shift >= 0; shift -= 8) out.push_back(static_cast<char>(v >> shift));
-}
-
-std::uint64_t read_be(std::string_view text) {
-  ASPEN_ASSERT(text.size() <= 8);
-  std::uint64_t v = 0;
-  for (const char c : text) v = (v << 8U) | static_cast<unsigned char>(c);
-  return v;
-}
 
 std::uint64_t bits(std::int64_t v) {
   return static_cast<std::uint64_t>(v);
@@ -79,7 +65,7 @@ std::string version_prefix(std::string_view key) {
 }
 
 void append_inverted(std::string& row, Revision mod) {
-  append_be64(row, ~bits(mod));
+  row += to_big_endian(~bits(mod));
 }
 
 std::string version_row(std::string_view key, Revision mod) {
@@ -94,8 +80,8 @@ std::string change_row(ChangeId id) {
   std::string row;
   row.reserve(change_row_bytes);
   row.push_back('r');
-  append_be64(row, bits(id.revision));
-  append_be32(row, id.sub);
+  row += to_big_endian(bits(id.revision));
+  row += to_big_endian(id.sub, 4);
   return row;
 }
 
@@ -107,15 +93,11 @@ std::string superseded_row(ChangeId id) {
 
 std::string erased_range_row(Revision revision) {
   ASPEN_ASSERT(revision >= 0);
-  std::string row(1, 'e');
-  append_be64(row, bits(revision));
-  return row;
+  return 'e' + to_big_endian(bits(revision));
 }
 
 std::string lease_row(LeaseId id) {
-  std::string row(1, 'l');
-  append_be64(row, bits(id));
-  return row;
+  return 'l' + to_big_endian(bits(id));
 }
 
 // With the empty key: the prefix of all rows of the lease.
@@ -123,7 +105,7 @@ std::string attached_row(LeaseId id, std::string_view key) {
   std::string row;
   row.reserve(attached_prefix_bytes + key.size());
   row.push_back('a');
-  append_be64(row, bits(id));
+  row += to_big_endian(bits(id));
   row.append(key);
   return row;
 }
@@ -141,12 +123,9 @@ RowRange lease_rows() {
 }
 
 RowRange attached_rows(LeaseId id) {
-  std::string prefix(1, 'a');
-  append_be64(prefix, bits(id));
+  const std::string prefix = attached_row(id, {});
   // Both bounds are tight, so that a row that is cut short lies among the rows of no lease.
-  std::string upper = prefix.substr(0, prefix.find_last_not_of('\xff') + 1);
-  upper.back() = static_cast<char>(static_cast<unsigned char>(upper.back()) + 1);
-  return {prefix + '\0', std::move(upper)};  // the least key: none is empty
+  return {prefix + '\0', prefix_end(prefix)};  // the least key: none is empty
 }
 
 RowRange key_rows(std::string_view lower, std::string_view upper) {
@@ -171,7 +150,7 @@ Result<std::string_view> prefix_of_version_row(std::string_view row) {
 Result<Revision> mod_of_version_row(std::string_view row) {
   const auto prefix = prefix_of_version_row(row);
   if (!prefix) return tl::unexpected(prefix.error());
-  const Revision mod = signed_of(~read_be(row.substr(prefix->size())));
+  const Revision mod = signed_of(~from_big_endian(row.substr(prefix->size())));
   if (mod <= 0) return fail(Code::corrupt, "state store: malformed revision of a version row");
   return mod;
 }
@@ -205,15 +184,15 @@ Result<ChangeId> id_of_change_row(std::string_view row) {
   if (row.size() != change_row_bytes || row[0] != 'r') {
     return fail(Code::corrupt, "state store: malformed change row");
   }
-  const ChangeId id{signed_of(read_be(row.substr(1, 8))),
-                    static_cast<std::uint32_t>(read_be(row.substr(9)))};
+  const ChangeId id{signed_of(from_big_endian(row.substr(1, 8))),
+                    static_cast<std::uint32_t>(from_big_endian(row.substr(9)))};
   if (id.revision <= 0) return fail(Code::corrupt, "state store: malformed revision of a change");
   return id;
 }
 
 Result<Revision> revision_of_erased_range_row(std::string_view row) {
   const bool sound = row.size() == erased_range_row_bytes && row[0] == 'e';
-  const Revision revision = sound ? signed_of(read_be(row.substr(1))) : 0;
+  const Revision revision = sound ? signed_of(from_big_endian(row.substr(1))) : 0;
   if (revision <= 0) return fail(Code::corrupt, "state store: malformed row of a large delete");
   return revision;
 }
@@ -222,14 +201,14 @@ Result<LeaseId> id_of_lease_row(std::string_view row) {
   if (row.size() != lease_row_bytes || row[0] != 'l') {
     return fail(Code::corrupt, "state store: malformed lease row");
   }
-  return signed_of(read_be(row.substr(1)));
+  return signed_of(from_big_endian(row.substr(1)));
 }
 
 Result<LeaseId> id_of_attached_row(std::string_view row) {
   if (row.size() <= attached_prefix_bytes || row[0] != 'a') {
     return fail(Code::corrupt, "state store: malformed row of a key with a lease");
   }
-  return signed_of(read_be(row.substr(1, 8)));
+  return signed_of(from_big_endian(row.substr(1, 8)));
 }
 
 std::string_view key_of_attached_row(std::string_view row) {
