@@ -71,9 +71,7 @@ Result<void> add_erased_keys(std::vector<Event>& events, Revision revision, std:
   const auto keys = layout::decode_erased_keys(row);
   if (!keys) return tl::unexpected(keys.error());
   for (const layout::ErasedKey& erased : *keys) {
-    Event event{true, {}, erased.previous, erased.key, {}};
-    event.meta.mod = revision;
-    events.push_back(event);
+    events.push_back({true, {.mod = revision}, erased.previous, erased.key, {}});
   }
   return {};
 }
@@ -141,8 +139,7 @@ class PutVersions {
 Result<std::optional<Event>> event_of(const layout::ChangeId& id, const layout::Change& change,
                                       const StateBatch::Operation& before) {
   ASPEN_ASSERT(id.revision > 0);
-  Event event{change.tombstone, {}, change.previous, change.key, {}};
-  event.meta.mod = id.revision;
+  Event event{change.tombstone, {.mod = id.revision}, change.previous, change.key, {}};
   if (change.tombstone) return event;
   if (change.superseded && before.key != layout::superseded_row(id)) return std::nullopt;
   const auto version = layout::decode_version(id.revision, before.value);

@@ -14,9 +14,8 @@ namespace {
 constexpr std::size_t pair_overhead_bytes = 128;
 static_assert(sizeof(KeyValue) <= pair_overhead_bytes);
 
-Error missing_version() {
-  return {Code::corrupt, "state store: a key row refers to a missing version"};
-}
+constexpr Error missing_version{Code::corrupt,
+                                "state store: a key row refers to a missing version"};
 
 KeyValue pair_of(FoundKey&& found) {
   ASPEN_ASSERT(found.value.has_value());
@@ -98,10 +97,10 @@ Result<std::string> Reading::value(std::string_view key, const Found& found) con
   if (const Bytes* text = known_value(key, found.meta)) return std::string(text->view());
   auto row = view_.get(layout::version_row(key, found.meta.mod));
   if (!row) return tl::unexpected(row.error());
-  if (!*row) return tl::unexpected(missing_version());
+  if (!*row) return tl::unexpected(missing_version);
   const auto version = layout::decode_version(found.meta.mod, **row);
   if (!version) return tl::unexpected(version.error());
-  if (version->tombstone) return tl::unexpected(missing_version());
+  if (version->tombstone) return tl::unexpected(missing_version);
   (*row)->erase(0, (*row)->size() - version->value.size());
   return std::move(**row);
 }
@@ -147,8 +146,7 @@ Result<std::vector<FoundKey>> Reading::keys(std::string_view key, std::string_vi
     if (!fits) return tl::unexpected(errors::change_too_large);
   }
   if (const auto sound = cursor.status(); !sound) return tl::unexpected(sound.error());
-  ASPEN_ASSERT(std::is_sorted(all.begin(), all.end(),
-                              [](const auto& a, const auto& b) { return a.key < b.key; }));
+  ASPEN_ASSERT(std::ranges::is_sorted(all, {}, &FoundKey::key));
   return all;
 }
 
@@ -197,10 +195,10 @@ Result<void> Reading::fetch_rows(std::span<FoundKey* const> owners,
   ASPEN_ASSERT(!texts->empty() && texts->size() <= rows.size());
   for (; done < texts->size(); ++done) {
     std::optional<std::string>& text = (*texts)[done];
-    if (!text) return tl::unexpected(missing_version());
+    if (!text) return tl::unexpected(missing_version);
     const auto version = layout::decode_version(owners[done]->found.meta.mod, *text);
     if (!version) return tl::unexpected(version.error());
-    if (version->tombstone) return tl::unexpected(missing_version());
+    if (version->tombstone) return tl::unexpected(missing_version);
     text->erase(0, text->size() - version->value.size());
     owners[done]->value = std::move(text);
   }

@@ -67,11 +67,7 @@ Result<void> check_txn(const TxnRequest& request, std::size_t operations_max, st
 class Cover {
  public:
   void add(const DeleteRangeRequest& request) {
-    if (request.range_end.empty()) {
-      add(request.key, request.key + '\0');
-    } else {
-      add(request.key, request.range_end);
-    }
+    add(request.key, request.range_end.empty() ? request.key + '\0' : request.range_end);
   }
   void add(const Cover& other) {
     for (const auto& [begin, end] : other.intervals_) add(begin, end);
@@ -118,14 +114,11 @@ Result<void> check_nested(const TxnRequest& request, Writes& writes) {
   if (!success) return tl::unexpected(success.error());
   auto failure = check_intervals(request.failure);
   if (!failure) return tl::unexpected(failure.error());
-  for (const std::string& key : success->puts) {
-    const bool twice = writes.puts.contains(key) || writes.deletes.contains(key);
-    if (twice) return tl::unexpected(errors::duplicate_key);
-  }
-  for (const std::string& key : failure->puts) {
-    const bool twice = writes.puts.contains(key) || writes.deletes.contains(key);
-    if (twice) return tl::unexpected(errors::duplicate_key);
-  }
+  const auto written = [&writes](const std::string& key) {
+    return writes.puts.contains(key) || writes.deletes.contains(key);
+  };
+  if (std::ranges::any_of(success->puts, written) || std::ranges::any_of(failure->puts, written))
+    return tl::unexpected(errors::duplicate_key);
   const std::size_t before = writes.puts.size() + success->puts.size();
   writes.puts.merge(success->puts);
   writes.puts.merge(failure->puts);

@@ -95,12 +95,8 @@ Result<LeaseRevokeResponse> KeyPart::revoke(const LeaseRevokeRequest& request) {
   ASPEN_ASSERT(overlay_.empty() || changes_.taken() == 0);
   const layout::RowRange range = layout::attached_rows(request.id);
   const auto rows = view_.iterator(range.lower, range.upper);
-  bool all = true;
-  for (rows->seek(range.lower); rows->valid(); rows->next()) {
-    if (changes_.taken() >= end_bytes_max) {
-      all = false;
-      break;
-    }
+  rows->seek(range.lower);
+  for (; rows->valid() && changes_.taken() < end_bytes_max; rows->next()) {
     const std::string key(layout::key_of_attached_row(rows->key()));
     const auto found = before(key);
     if (!found) return tl::unexpected(found.error());
@@ -111,6 +107,7 @@ Result<LeaseRevokeResponse> KeyPart::revoke(const LeaseRevokeRequest& request) {
     if (!erased) return tl::unexpected(erased.error());
   }
   if (const auto sound = rows->status(); !sound) return tl::unexpected(sound.error());
+  const bool all = !rows->valid();
   const std::optional<layout::Lease> rest =
       all ? std::nullopt : std::optional(layout::Lease{(*known)->ttl_s, 0});
   ASPEN_ASSERT(all || changed());
@@ -258,10 +255,7 @@ Result<void> KeyPart::write_tombstone(std::string_view key, const layout::Meta& 
   if (auto charged = quotas_.charge(reading(), key, std::nullopt); !charged) return charged;
   mark_superseded(key);
   leases_.attach(key, meta.lease, 0);
-  Pending pending;
-  pending.meta.mod = mod;
-  pending.sub = sub_;
-  pending.operation = batch_.size();
+  const Pending pending{false, {.mod = mod}, sub_, batch_.size()};
   batch_.put(layout::version_row(key, mod), layout::encode_tombstone());
   ASPEN_ASSERT(!pending.live);
   return write_change(key, {true, false, meta.mod < mod ? meta.mod : 0, key}, pending);

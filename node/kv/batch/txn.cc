@@ -15,12 +15,8 @@ namespace aspen::kv {
 
 class KeyPart::Path {
  public:
-  // The position of a transaction whose choice is not made yet.
-  [[nodiscard]] std::size_t reserve() {
-    choices_.push_back(false);
-    return choices_.size() - 1;
-  }
-  void choose(std::size_t at, bool success) { choices_[at] = success; }
+  // Call it before the nested transactions choose.
+  void choose(bool success) { choices_.push_back(success); }
 
   void rewind() noexcept { next_ = 0; }
   // The branch of the next transaction on the path.
@@ -58,7 +54,6 @@ Result<TxnResponse> KeyPart::txn(const TxnRequest& request) {
 
 Result<void> KeyPart::txn_choose(const TxnRequest& request, Path& path) const {
   ASPEN_ASSERT(!changed());
-  const std::size_t at = path.reserve();
   const Reading state = reading();
   bool success = true;
   for (const Compare& compare : request.compare) {
@@ -67,7 +62,7 @@ Result<void> KeyPart::txn_choose(const TxnRequest& request, Path& path) const {
     success = success && *one;
     if (!success) break;
   }
-  path.choose(at, success);
+  path.choose(success);
   for (const RequestOp& operation : success ? request.success : request.failure) {
     const auto* nested = std::get_if<TxnRequest>(&operation.request);
     if (nested == nullptr) continue;
