@@ -47,9 +47,7 @@ struct PutDigestMessage {
 
 // A key, or what follows one.
 std::string get_key(Reader& in) {
-  const std::string_view key = in.bytes();
-  if (key.size() > limits::request_bytes_ceiling) in.fail();
-  return std::string(key);
+  return std::string(in.bytes_up_to(limits::request_bytes_ceiling));
 }
 
 DigestQuestion get_question(Reader& in) {
@@ -72,11 +70,10 @@ DigestAnswer get_answer(Reader& in, std::uint8_t kind) {
   const std::uint8_t known = in.u8();
   if (known > 1) in.fail();
   if (known == 1) {
-    kv::Digest digest;
+    kv::Digest& digest = m.digest.emplace();
     digest.sum = in.u64();
     digest.keys = in.varint();
     digest.next = get_key(in);
-    m.digest = std::move(digest);
   }
   if (kind != kind_provenance_answer) return m;
   if (m.digest) {
