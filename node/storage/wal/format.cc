@@ -25,14 +25,19 @@ void write_hard_state(Writer& out, const HardState& state) {
   out.u64(vote.id.value).u64(vote.incarnation.high).u64(vote.incarnation.low);
 }
 
+LogId read_log_id(Reader& in) {
+  return {Term(in.u64()), Index(in.u64())};
+}
+
+PeerId read_peer_id(Reader& in) {
+  return {NodeId(in.u64()), {in.u64(), in.u64()}};
+}
+
 HardState read_hard_state(Reader& in) {
   HardState state;
   state.term = Term(in.u64());
   const bool voted = in.u8() != 0;
-  PeerId vote;
-  vote.id = NodeId(in.u64());
-  vote.incarnation.high = in.u64();
-  vote.incarnation.low = in.u64();
+  const PeerId vote = read_peer_id(in);
   if (voted) state.vote = vote;
   return state;
 }
@@ -50,16 +55,9 @@ std::size_t point_bytes(const std::optional<Entry>& config) noexcept {
 }
 
 LogReset read_point(Reader& in) {
-  LogReset point;
-  point.purged.term = Term(in.u64());
-  point.purged.index = Index(in.u64());
+  LogReset point{read_log_id(in), std::nullopt};
   if (in.u8() == 0) return point;
-  Entry config;
-  config.kind = EntryKind::config;
-  config.id.term = Term(in.u64());
-  config.id.index = Index(in.u64());
-  config.payload = Bytes(in.raw(in.u32()));
-  point.config = std::move(config);
+  point.config = Entry{read_log_id(in), EntryKind::config, Bytes(in.raw(in.u32()))};
   return point;
 }
 
@@ -129,9 +127,7 @@ Result<SegmentHeader> decode_header(std::string_view block) {
   static_cast<void>(in.u32());
   SegmentHeader header;
   header.cluster = ClusterId(in.u64());
-  header.self.id = NodeId(in.u64());
-  header.self.incarnation.high = in.u64();
-  header.self.incarnation.low = in.u64();
+  header.self = read_peer_id(in);
   header.generation = in.u64();
   header.first_index = Index(in.u64());
   header.chain_start = in.u64();
@@ -304,26 +300,16 @@ std::string encode_mark(const MarkBody& mark) {
 Result<MarkBody> decode_mark(std::string_view body) {
   Reader in(body);
   MarkBody mark;
-  mark.purged.term = Term(in.u64());
-  mark.purged.index = Index(in.u64());
+  mark.purged = read_log_id(in);
   mark.oldest_generation = in.u64();
   mark.hard_state = read_hard_state(in);
-  if (in.u8() != 0) {
-    Entry config;
-    config.kind = EntryKind::config;
-    config.id.term = Term(in.u64());
-    config.id.index = Index(in.u64());
-    config.payload = Bytes(in.bytes());
-    mark.config = std::move(config);
-  }
+  if (in.u8() != 0) mark.config = Entry{read_log_id(in), EntryKind::config, Bytes(in.bytes())};
   if (!in.done()) return fail(Code::corrupt, "a purge mark is malformed");
   return mark;
 }
 
 std::string encode_hint(std::uint64_t successor) {
-  Writer out;
-  out.u64(successor);
-  return out.take();
+  return Writer().u64(successor).take();
 }
 
 Result<std::uint64_t> decode_hint(std::string_view body) {

@@ -66,11 +66,9 @@ Result<std::vector<SegmentLog::ReadRun>> SegmentLog::plan_read(Index lo, Index h
 }
 
 Result<void> SegmentLog::read_run(const ReadRun& run, std::vector<Entry>& out) const {
-  BytesBuilder builder(run.bytes);
-  auto got = run.file->read(run.offset, builder.spare());
+  const Result<Bytes> got = read_bytes(*run.file, run.offset, run.bytes);
   if (!got) return read_failed(run, got.error());
-  builder.filled(*got);
-  const Bytes bytes = builder.finish();
+  const Bytes& bytes = *got;
   if (bytes.size() != run.bytes) return read_damaged(run, run.offset);
   const std::uint64_t salt = segment_salt(options_.self, run.generation);
   for (const BatchRef& ref : run.refs) {
