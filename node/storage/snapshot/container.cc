@@ -152,9 +152,7 @@ Result<void> ContainerSink::turn_stage() {
       if (buffer_.find_first_not_of('\0') != std::string::npos) {
         return malformed("the snapshot's padding is not zero", taken_bytes_);
       }
-      expected_ = sum_.finish();
-      stage_ = Stage::checksum;
-      wanted_bytes_ = digest_bytes;
+      await_checksum();
       return {};
     case Stage::checksum:
       if (buffer_ != crypto::view(expected_)) {
@@ -202,25 +200,25 @@ Result<void> ContainerSink::read_manifest() {
   if (files_ != nullptr) {
     if (auto made = files_->create_directory(directory_); !made) return made;
   }
-  if (chunks_->size() > 0) {
-    begin_content();
+  return await_chunk_or_end();
+}
+
+Result<void> ContainerSink::await_chunk_or_end() {
+  ASPEN_ASSERT(chunk_ <= chunks_->size());
+  if (chunk_ < chunks_->size()) {
+    stage_ = Stage::content;
+    wanted_bytes_ = chunks_->at(chunk_).size_bytes;
     return {};
   }
+  // Empty files at the end have no chunk.
   if (auto begun = next_file(); !begun) return begun;
-  begin_padding();
+  stage_ = Stage::padding;
+  wanted_bytes_ = padding_after(taken_bytes_);
+  if (wanted_bytes_ == 0) await_checksum();
   return {};
 }
 
-void ContainerSink::begin_content() {
-  ASPEN_ASSERT(chunk_ < chunks_->size());
-  stage_ = Stage::content;
-  wanted_bytes_ = chunks_->at(chunk_).size_bytes;
-}
-
-void ContainerSink::begin_padding() {
-  stage_ = Stage::padding;
-  wanted_bytes_ = padding_after(taken_bytes_);
-  if (wanted_bytes_ > 0) return;
+void ContainerSink::await_checksum() {
   expected_ = sum_.finish();
   stage_ = Stage::checksum;
   wanted_bytes_ = digest_bytes;
@@ -239,14 +237,8 @@ Result<void> ContainerSink::take_chunk() {
     const std::string_view part = buffer_;
     if (auto written = file_->write(place.offset, std::span(&part, 1)); !written) return written;
   }
-  if (++chunk_ < chunks_->size()) {
-    begin_content();
-    return {};
-  }
-  // Empty files at the end have no chunk.
-  if (auto begun = next_file(); !begun) return begun;
-  begin_padding();
-  return {};
+  ++chunk_;
+  return await_chunk_or_end();
 }
 
 // Ends the file under way and begins the next one, or all that are left behind the last chunk.

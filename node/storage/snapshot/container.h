@@ -76,8 +76,8 @@ class ContainerSink {
   [[nodiscard]] Result<void> read_manifest();
   [[nodiscard]] Result<void> take_chunk();
   [[nodiscard]] Result<void> next_file();
-  void begin_content();
-  void begin_padding();
+  [[nodiscard]] Result<void> await_chunk_or_end();
+  void await_checksum();
 
   FileSystem* files_ = nullptr;
   std::string directory_;
