@@ -1,5 +1,6 @@
 #include "node/storage/snapshot/foreign_file.h"
 
+#include <algorithm>
 #include <array>
 
 #include "node/base/assert.h"
@@ -30,13 +31,10 @@ constexpr std::array<Kind, 9> kinds{{
     {0, "age-encryption.org/"sv, "the file is encrypted with age: decrypt it first"},
 }};
 
-constexpr bool all_fit() {
-  for (const Kind& kind : kinds) {
-    if (kind.at + kind.mark.size() > foreign_head_bytes) return false;
-  }
-  return true;
+constexpr bool fits_head(const Kind& kind) {
+  return kind.at + kind.mark.size() <= foreign_head_bytes;
 }
-static_assert(all_fit(), "the head has the mark of every kind");
+static_assert(std::ranges::all_of(kinds, fits_head), "the head has the mark of every kind");
 
 }  // namespace
 

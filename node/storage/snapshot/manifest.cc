@@ -22,7 +22,7 @@ std::uint64_t chunks_of(std::uint64_t size_bytes) noexcept {
 bool plain(std::string_view name) noexcept {
   if (name.empty() || name.size() > limits::snapshot_name_bytes_max) return false;
   if (name == "." || name == "..") return false;
-  return name.find('/') == std::string_view::npos && name.find('\0') == std::string_view::npos;
+  return !name.contains('/') && !name.contains('\0');
 }
 
 void put(Writer& out, const ContentHash& hash) {
@@ -30,17 +30,11 @@ void put(Writer& out, const ContentHash& hash) {
 }
 
 ContentHash get_hash(Reader& in) {
-  ContentHash hash;
-  hash.high = in.u64();
-  hash.low = in.u64();
-  return hash;
+  return {in.u64(), in.u64()};
 }
 
 LogId get_id(Reader& in) {
-  LogId id;
-  id.term = Term(in.u64());
-  id.index = Index(in.u64());
-  return id;
+  return {Term(in.u64()), Index(in.u64())};
 }
 
 // Fails the reader if the file is not sound.

@@ -137,7 +137,7 @@ void SnapshotReceiver::ask(Instant now) {
   Want want{offer_.transfer, content ? Part::content : Part::manifest, {}};
   const auto has = [&](std::uint32_t number) {
     if (!content) return manifest_parts_.contains(number);
-    return there_[number] || std::ranges::find(writing_, number) != writing_.end();
+    return there_[number] || std::ranges::contains(writing_, number);
   };
   for (; next_ask_ < pieces(); ++next_ask_) {
     if (asked_.size() + writing_.size() >= limits::snapshot_window_chunks) break;

@@ -32,9 +32,8 @@ Result<void> SnapshotSender::start(Instant now, const PeerId& to, std::uint64_t 
                                    const Source& source) {
   ASPEN_ASSERT(source.manifest.size() <= limits::snapshot_manifest_bytes_max);
   ASPEN_ASSERT(source.chunks <= limits::snapshot_chunks_max);
-  const bool under_way =
-      std::ranges::any_of(transfers_, [&](const Transfer& one) { return one.to == to; });
-  if (under_way) return fail(Code::already_exists, "a snapshot is already being sent to this peer");
+  if (std::ranges::contains(transfers_, to, &Transfer::to))
+    return fail(Code::already_exists, "a snapshot is already being sent to this peer");
   if (transfers_.size() >= limits::snapshot_transfers_max) {
     return fail(Code::overloaded, "too many concurrent snapshot transfers");
   }
@@ -83,7 +82,7 @@ void SnapshotSender::want(Instant now, Transfer& transfer, const Want& wanted) {
   for (const std::uint32_t number : wanted.numbers) {
     const Wanted one{wanted.part, number};
     // What is asked again is on its way, or was lost on it.
-    const bool queued = std::ranges::find(transfer.wanted, one) != transfer.wanted.end();
+    const bool queued = std::ranges::contains(transfer.wanted, one);
     if (number >= count || queued) continue;
     if (transfer.wanted.size() >= limits::snapshot_window_chunks) break;
     transfer.wanted.push_back(one);
@@ -140,9 +139,7 @@ void SnapshotSender::serve_one(Transfer& transfer) {
   const Wanted one = transfer.wanted.front();
   transfer.wanted.pop_front();
   if (one.part == Part::content) {
-    const bool under_way =
-        std::ranges::find(transfer.reading, one.number) != transfer.reading.end();
-    if (under_way) return;
+    if (std::ranges::contains(transfer.reading, one.number)) return;
     budget_bytes_ -= piece_bytes;  // until it is known how long the chunk is
     transfer.reading.push_back(one.number);
     effects_.reads.push_back({transfer.offer.transfer, one.number});
@@ -182,8 +179,7 @@ void SnapshotSender::renew(const PeerId& to, Term term) noexcept {
 }
 
 void SnapshotSender::cancel(const PeerId& to) {
-  const auto found =
-      std::ranges::find_if(transfers_, [&](const Transfer& one) { return one.to == to; });
+  const auto found = std::ranges::find(transfers_, to, &Transfer::to);
   if (found == transfers_.end()) return;
   const TransferId transfer = found->offer.transfer;
   effects_.send.push_back({to, Withdrawn{transfer}});
