@@ -23,10 +23,6 @@ namespace {
 // What a member keeps besides its identity. LOCK is held, and the socket belongs to the process.
 constexpr std::array<const char*, 3> member_folders{log_folder, state_folder, snapshots_folder};
 
-bool contains(const std::vector<std::string>& names, const char* name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 // What to do about a directory that cannot be made or locked.
 std::string advice_for(const Error& error) {
   if (error.code == Code::unavailable) {
@@ -131,7 +127,8 @@ Result<void> DataDirectory::leave_log() {
 }
 
 std::unique_ptr<StartFailure> DataDirectory::be_born(const std::string& name) {
-  if (contains(parts_.files.list(path_).value_or(std::vector<std::string>()), recovering_file)) {
+  if (std::ranges::contains(parts_.files.list(path_).value_or(std::vector<std::string>()),
+                            recovering_file)) {
     return refuse(exit_identity,
                   " holds an interrupted recovery: run `aspenctl recover` on it again");
   }
@@ -187,19 +184,20 @@ Result<void> DataDirectory::set_aside(const Identity& removed) {
   const Result<std::vector<std::string>> folders = files.list_directories(path_);
   if (!folders) return tl::unexpected<Error>(folders.error());
   for (const char* folder : member_folders) {
-    if (!contains(*folders, folder)) continue;  // moved before the last start was cut short
+    if (!std::ranges::contains(*folders, folder))
+      continue;  // moved before the last start was cut short
     const std::string name = aside.substr(path_.size() + 1) + "/" + folder;
     if (Result<void> moved = move_aside(files, path_, folder, name); !moved) return moved;
   }
   const Result<std::vector<std::string>> names = files.list(path_);
   if (!names) return tl::unexpected<Error>(names.error());
-  ASPEN_ASSERT(contains(*names, identity_file));
+  ASPEN_ASSERT(std::ranges::contains(*names, identity_file));
   for (const char* name :
        {plan_file, key_file, token_secrets_file, renamed_file, log_location_file, identity_file}) {
     for (const std::string& directory : {aside, path_}) {
       if (Result<void> durable = files.sync_directory(directory); !durable) return durable;
     }
-    if (!contains(*names, name)) continue;
+    if (!std::ranges::contains(*names, name)) continue;
     if (Result<void> moved = files.rename(under(name), aside + "/" + name); !moved) {
       return moved;
     }

@@ -6,9 +6,7 @@
 namespace aspen::data_directory {
 
 Result<Identity> FileIdentityStore::load_file(const char* name) {
-  const Result<std::string> bytes = read_small_file(files_, path_ + "/" + name);
-  if (!bytes) return tl::unexpected<Error>(bytes.error());
-  return decode_identity(*bytes);
+  return read_small_file(files_, path_ + "/" + name).and_then(decode_identity);
 }
 
 Result<Identity> FileIdentityStore::load() {

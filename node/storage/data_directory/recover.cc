@@ -49,15 +49,11 @@ struct Held {
   bool without_log = false;  // it is missing, and not because a restore or recovery has just ended
 };
 
-bool has(const std::vector<std::string>& names, const char* name) {
-  return std::ranges::find(names, name) != names.end();
-}
-
 Result<Held> hold(FileSystem& files, const std::string& directory) {
   const auto names = files.list(directory);
   if (!names) return tl::unexpected<Error>(names.error());
-  const bool sealed = has(*names, recovering_file);
-  const bool named = has(*names, identity_file);
+  const bool sealed = std::ranges::contains(*names, recovering_file);
+  const bool named = std::ranges::contains(*names, identity_file);
   if (!sealed && !named)
     return fail(Code::not_found,
                 "the directory holds no member data, or its identity file is missing");
@@ -68,9 +64,7 @@ Result<Held> hold(FileSystem& files, const std::string& directory) {
   // With both, all was done but to remove the old one.
   held.begun = !named;
   const std::string path = directory + "/" + (named ? identity_file : recovering_file);
-  const Result<std::string> bytes = read_small_file(files, path);
-  if (!bytes) return tl::unexpected<Error>(bytes.error());
-  Result<Identity> identity = decode_identity(*bytes);
+  Result<Identity> identity = read_small_file(files, path).and_then(decode_identity);
   if (!identity) return tl::unexpected<Error>(identity.error());
   held.identity = std::move(*identity);
   if (!held.identity.initialised())
@@ -81,15 +75,16 @@ Result<Held> hold(FileSystem& files, const std::string& directory) {
   const auto folders = files.list_directories(directory);
   if (!folders) return tl::unexpected<Error>(folders.error());
   held.separate_log = separate_log(files, directory, held.identity.self.incarnation);
-  held.has_log =
-      held.separate_log ? has_segments(files, *held.separate_log) : has(*folders, log_folder);
+  held.has_log = held.separate_log ? has_segments(files, *held.separate_log)
+                                   : std::ranges::contains(*folders, log_folder);
   // A copy of only the identity and a state asks for a recovery without the log. Unlike the
   // directory of a member that has run, it has no folder for snapshots.
-  held.had_log = held.identity.started && has(*folders, snapshots_folder);
-  held.without_log = held.identity.started && !held.has_log && !has(*folders, abandoned_log_folder);
+  held.had_log = held.identity.started && std::ranges::contains(*folders, snapshots_folder);
+  held.without_log = held.identity.started && !held.has_log &&
+                     !std::ranges::contains(*folders, abandoned_log_folder);
   // One on a volume of its own stays, and was abandoned by a recovery that was cut short.
   const auto in_log = files.list_directories(directory + "/" + log_folder);
-  held.log_abandoned = held.begun && in_log && has(*in_log, abandoned_log_folder);
+  held.log_abandoned = held.begun && in_log && std::ranges::contains(*in_log, abandoned_log_folder);
   return held;
 }
 

@@ -65,8 +65,8 @@ void make_empty(FileSystem& files, const std::string& directory) {
 // What an attempt left that was killed: it has no identity yet, so no node ever ran on it.
 Result<void> clear_killed_attempt(FileSystem& files, const std::string& directory) {
   const auto names = files.list(directory).value_or(std::vector<std::string>());
-  const bool killed = std::ranges::find(names, restoring_file) != names.end() &&
-                      std::ranges::find(names, identity_file) == names.end();
+  const bool killed =
+      std::ranges::contains(names, restoring_file) && !std::ranges::contains(names, identity_file);
   if (!killed) return {};
   const auto locked = files.lock(directory + "/" + restoring_file);
   if (!locked) return tl::unexpected<Error>(locked.error());
