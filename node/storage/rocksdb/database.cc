@@ -17,10 +17,6 @@
 namespace aspen::storage::rocksdb {
 namespace {
 
-std::string_view view(const ::rocksdb::Slice& text) {
-  return {text.data(), text.size()};
-}
-
 // By name, which begins with a slash.
 std::vector<::rocksdb::LiveFileMetaData> tables_of(::rocksdb::DB& db) {
   std::vector<::rocksdb::LiveFileMetaData> tables;
@@ -74,8 +70,8 @@ class Iterator final : public StateIterator {
     move([&] { rows_->Prev(); });
   }
   bool valid() const override { return !failure_ && rows_->Valid(); }
-  std::string_view key() const override { return view(rows_->key()); }
-  std::string_view value() const override { return view(rows_->value()); }
+  std::string_view key() const override { return rows_->key().ToStringView(); }
+  std::string_view value() const override { return rows_->value().ToStringView(); }
   Result<void> status() const override {
     if (failure_) return tl::unexpected(*failure_);
     if (rows_->status().ok()) return {};

@@ -29,8 +29,7 @@ Result<std::uint64_t> parse(std::string_view text) {
 // a text only.
 bool waits_for_space(const ::rocksdb::Status& status) noexcept {
   if (!status.IsIncomplete() || status.getState() == nullptr) return false;
-  return std::string_view(status.getState()).find("No space left on device") !=
-         std::string_view::npos;
+  return std::string_view(status.getState()).contains("No space left on device");
 }
 
 }  // namespace
@@ -63,7 +62,7 @@ bool is_damage(const ::rocksdb::Status& status) {
   if (status.IsCorruption() || status.IsNotSupported() || status.IsNotFound()) return true;
   // The library keeps the system's words and drops the number.
   const auto says = [&status](int number) {
-    return status.ToString().find(std::generic_category().message(number)) != std::string::npos;
+    return status.ToString().contains(std::generic_category().message(number));
   };
   return status.IsPathNotFound() || (status.IsIOError() && (says(EIO) || says(EBADMSG)));
 }

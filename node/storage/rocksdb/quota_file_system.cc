@@ -20,7 +20,7 @@ using ::rocksdb::Slice;
 IOStatus known(IOStatus status) {
   static const std::string words = std::strerror(EDQUOT);
   if (!status.IsIOError() || status.IsNoSpace()) return status;
-  if (status.ToString().find(words) == std::string::npos) return status;
+  if (!status.ToString().contains(words)) return status;
   IOStatus full = IOStatus::NoSpace(words);
   full.SetRetryable(true);
   return full;
