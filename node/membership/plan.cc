@@ -24,8 +24,7 @@ Member* find(Config& config, NodeId id) {
 }
 
 std::size_t voters(const Config& config) {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(config.members, [](const Member& m) { return m.role == Role::voter; }));
+  return static_cast<std::size_t>(std::ranges::count(config.members, Role::voter, &Member::role));
 }
 
 bool acceptable_addresses(const std::vector<std::string>& addresses) {
@@ -94,9 +93,7 @@ struct Planner {
   }
 
   Planned operator()(const ChangeVoters& change) const {
-    const auto wanted = [&change](NodeId id) {
-      return std::ranges::find(change.voters, id) != change.voters.end();
-    };
+    const auto wanted = [&change](NodeId id) { return std::ranges::contains(change.voters, id); };
     for (const NodeId id : change.voters) {
       if (from.find(id) == nullptr) return refuse(Objection::unknown_member);
     }
