@@ -284,7 +284,7 @@ Condition read_condition(const Json& object) {
   condition.reason = text_of(object, "reason");
   condition.message = text_of(object, "message");
   condition.observed_generation = number_of(object, "observedGeneration");
-  condition.transition = from_timestamp(text_of(object, "lastTransitionTime")).value_or(0);
+  condition.transition = parse_time(text_of(object, "lastTransitionTime")).value_or(0);
   return condition;
 }
 
@@ -338,7 +338,7 @@ Status read_status(const Json& status) {
   if (!text_of(operation, "type").empty()) {
     out.operation = Operation{text_of(operation, "type"), text_of(operation, "step"),
                               text_of(operation, "subject"),
-                              from_timestamp(text_of(operation, "startedAt")).value_or(0)};
+                              parse_time(text_of(operation, "startedAt")).value_or(0)};
   }
   return out;
 }
@@ -363,7 +363,7 @@ Json encode(const Condition& condition) {
               {"reason", condition.reason},
               {"message", truncated(condition.message, condition_message_max)},
               {"observedGeneration", condition.observed_generation},
-              {"lastTransitionTime", to_timestamp(condition.transition)}};
+              {"lastTransitionTime", time_text(condition.transition)}};
 }
 
 Json encode(const MemberStatus& member) {
@@ -456,7 +456,7 @@ Json encode(const Status& status) {
   put(object, "defaultAutoCompaction", status.default_compaction);
   if (status.operation) {
     Json operation{{"type", status.operation->type},
-                   {"startedAt", to_timestamp(status.operation->started_at)}};
+                   {"startedAt", time_text(status.operation->started_at)}};
     put(operation, "step", status.operation->step);
     put(operation, "subject", status.operation->subject);
     object["operation"] = std::move(operation);
@@ -468,14 +468,6 @@ int voters_of(int replicas) noexcept {
   ASPEN_ASSERT(replicas >= 1);
   const int capped = std::min(replicas, voters_max);
   return capped % 2 == 1 ? capped : capped - 1;
-}
-
-std::string to_timestamp(std::int64_t seconds) {
-  return time_text(seconds);
-}
-
-std::optional<std::int64_t> from_timestamp(std::string_view text) {
-  return parse_time(text);
 }
 
 std::uint64_t parse_id(std::string_view hex) noexcept {

@@ -246,10 +246,6 @@ using Complaint = std::string;
 // How many of so many replicas vote: the largest odd number, at most voters_max.
 [[nodiscard]] int voters_of(int replicas) noexcept;
 
-// 2026-11-25T09:00:00Z and Unix seconds.
-[[nodiscard]] std::string to_timestamp(std::int64_t seconds);
-[[nodiscard]] std::optional<std::int64_t> from_timestamp(std::string_view text);
-
 // 16 hex digits and an id; 0 for anything else.
 [[nodiscard]] std::uint64_t parse_id(std::string_view hex) noexcept;
 

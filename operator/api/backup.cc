@@ -8,6 +8,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/quantity.h"
+#include "node/base/timestamp.h"
 #include "operator/api/aspen_cluster.h"
 #include "operator/api/json_text.h"
 
@@ -26,7 +27,7 @@ constexpr std::array<std::pair<BackupPhase, std::string_view>, 4> phases{{
 }};
 
 std::int64_t time_of(const Json& object, const char* name) {
-  return from_timestamp(text_of(object, name)).value_or(0);
+  return parse_time(text_of(object, name)).value_or(0);
 }
 
 Backup::Status read_backup_status(const Json& status) {
@@ -79,7 +80,7 @@ void put_count(Json& object, const char* name, std::int64_t value) {
 }
 
 void put_time(Json& object, const char* name, std::int64_t time) {
-  object[name] = time == 0 ? Json() : Json(to_timestamp(time));
+  object[name] = time == 0 ? Json() : Json(time_text(time));
 }
 
 }  // namespace
@@ -134,12 +135,12 @@ tl::expected<RestoreWish, std::string> decode_restore_wish(const Json& wish) {
   ASPEN_ASSERT(from->bucket.has_value() == from->claim.empty());
   RestoreWish out{*std::move(from), text_of(wish, "name"), text_of(wish, "until"),
                   number_of(wish, "revision"), text_of(wish, "clusterId")};
-  if (!out.until.empty() && !from_timestamp(out.until)) {
+  if (!out.until.empty() && !parse_time(out.until)) {
     return tl::unexpected(
         std::string("spec.bootstrap.backup.until: expected a time such as 2031-04-01T12:30:00Z"));
   }
   // The restore may run an older aspenctl, which accepts fewer spellings.
-  if (const auto until = from_timestamp(out.until)) out.until = to_timestamp(*until);
+  if (const auto until = parse_time(out.until)) out.until = time_text(*until);
   ASPEN_ASSERT(out.until.empty() || out.until.ends_with('Z'));
   return out;
 }

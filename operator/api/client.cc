@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/timestamp.h"
 #include "operator/api/aspen_cluster.h"
 
 namespace aspen::api {
@@ -27,7 +28,7 @@ Client::Status decode_client_status(const Json& object) {
   if (!object.contains(ready)) return status;
   status.ready = object.at(ready) == true;
   status.message = text_at(object, "/status/message");
-  status.not_after = from_timestamp(text_at(object, "/status/notAfter")).value_or(0);
+  status.not_after = parse_time(text_at(object, "/status/notAfter")).value_or(0);
   status.access = Client::Access::unrecorded;
   for (const auto& [access, name] : client_access_names) {
     if (text_at(object, "/status/access") == name) status.access = access;
@@ -78,7 +79,7 @@ Json encode(const Client::Status& status) {
   }
   if (!status.legacy_access_to.empty()) out["legacyAccessTo"] = status.legacy_access_to;
   if (!status.message.empty()) out["message"] = status.message;
-  if (status.not_after != 0) out["notAfter"] = to_timestamp(status.not_after);
+  if (status.not_after != 0) out["notAfter"] = time_text(status.not_after);
   return out;
 }
 

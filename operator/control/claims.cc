@@ -6,6 +6,7 @@
 
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
+#include "node/base/timestamp.h"
 #include "operator/control/observe.h"
 #include "operator/plan/children.h"
 #include "operator/plan/compaction.h"
@@ -129,7 +130,7 @@ plan::Expansion observe_expansion(ClusterApi& api, const plan::Claim& claim, std
   out.error = resize_error(*object);
   if (const Json* const pending = condition_that_holds(*object, "FileSystemResizePending")) {
     out.file_system_pending = true;
-    out.pending_since = api::from_timestamp(text_field(*pending, {"lastTransitionTime"}));
+    out.pending_since = parse_time(text_field(*pending, {"lastTransitionTime"}));
   }
   const std::vector<Json> events = events_about(api, claim.uid);
   out.refusal = newest_refusal(events, now);
@@ -145,7 +146,7 @@ std::optional<plan::Probe> observe_probe(ClusterApi& api, const plan::Facts& fac
   if (object == nullptr) return std::nullopt;
   plan::Probe probe{observe_claim(*object),
                     text_field(*object, {"metadata", "annotations", plan::probe_annotation}),
-                    api::from_timestamp(text_field(*object, {"metadata", "deletionTimestamp"}))};
+                    parse_time(text_field(*object, {"metadata", "deletionTimestamp"}))};
   if (!probe.claim.bound && !probe.claim.terminating && !probe.target.empty())
     probe.claim.refused = newest_refusal(events_about(api, probe.claim.uid), facts.now);
   return probe;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/base/timestamp.h"
 #include "operator/control/job_words.h"
 #include "operator/control/observe.h"
 #include "operator/plan/backup_job.h"
@@ -70,8 +71,7 @@ plan::ChangeLog ContinuousBackup::reconcile(ClusterJobs& jobs, const api::Cluste
   const Json* const available = condition_of(*present, "Available");
   if (available == nullptr || text_field(*available, {"status"}) == "True") return log;
   constexpr std::int64_t restart_seconds = 120;
-  const std::int64_t since =
-      api::from_timestamp(text_field(*available, {"lastTransitionTime"})).value_or(0);
+  const std::int64_t since = parse_time(text_field(*available, {"lastTransitionTime"})).value_or(0);
   if (log.lost_since == 0 && jobs.now() - since > restart_seconds) log.lost_since = since;
   return log;
 }

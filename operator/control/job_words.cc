@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/text.h"
+#include "node/base/timestamp.h"
 #include "operator/control/observe.h"
 #include "operator/plan/client_pod.h"
 
@@ -81,7 +82,7 @@ std::string wish_hash(const Json& object) {
 }
 
 std::int64_t creation_time(const Json& object) {
-  return api::from_timestamp(text_field(object, {"metadata", "creationTimestamp"})).value_or(0);
+  return parse_time(text_field(object, {"metadata", "creationTimestamp"})).value_or(0);
 }
 
 const Json* pending_pod(const std::vector<Json>& pods) {
@@ -127,9 +128,8 @@ plan::ChangeLog read_change_log(std::string_view log, std::int64_t now) {
     const std::size_t blank = line.find(' ');
     if (blank == std::string_view::npos) continue;
     const Json row = parse_json(line.substr(blank + 1)).value_or(Json());
-    if (const auto until = api::from_timestamp(text_field(row, {"until"})))
-      out.saved_until = *until;
-    const std::int64_t at = api::from_timestamp(line.substr(0, blank)).value_or(0);
+    if (const auto until = parse_time(text_field(row, {"until"}))) out.saved_until = *until;
+    const std::int64_t at = parse_time(line.substr(0, blank)).value_or(0);
     const bool retrying = parse_reason(text_field(row, {"reason"})) == Reason::retrying;
     if (retrying && now - at <= retry_seconds_max) out.error = text_field(row, {"error"});
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/timestamp.h"
 #include "operator/api/quantity.h"
 #include "operator/plan/backup_job.h"
 #include "operator/plan/children.h"
@@ -94,7 +95,7 @@ std::int64_t time_of_event(const Json& event) {
         text_field(event, {"metadata", "creationTimestamp"})}) {
     const std::size_t fraction = text.find('.');
     if (fraction != std::string::npos) text.replace(fraction, std::string::npos, "Z");
-    newest = std::max(newest, api::from_timestamp(text).value_or(0));
+    newest = std::max(newest, parse_time(text).value_or(0));
   }
   return newest;
 }
@@ -164,7 +165,7 @@ plan::Pod observe_pod(const Json& pod) {
   out.created = created_at(pod).value_or(0);
   if (const Json* const ready = condition_that_holds(pod, "Ready")) {
     out.ready = true;
-    out.ready_since = api::from_timestamp(text_field(*ready, {"lastTransitionTime"})).value_or(0);
+    out.ready_since = parse_time(text_field(*ready, {"lastTransitionTime"})).value_or(0);
   } else {
     observe_waiting(pod, out);
   }
@@ -207,7 +208,7 @@ plan::Host observe_host(const Json& node) {
   const bool is_ready = ready != nullptr && text_field(*ready, {"status"}) == "True";
   out.state = is_ready ? plan::HostState::ready : plan::HostState::silent;
   if (ready != nullptr && !is_ready) {
-    out.silent_since = api::from_timestamp(text_field(*ready, {"lastTransitionTime"})).value_or(0);
+    out.silent_since = parse_time(text_field(*ready, {"lastTransitionTime"})).value_or(0);
   }
   for (const Json& taint : list_of(node, {"spec", "taints"})) {
     const bool ends = text_field(taint, {"key"}) == out_of_service_taint;
@@ -249,7 +250,7 @@ std::string newest_refusal(const std::vector<Json>& events, std::int64_t now) {
 }
 
 std::optional<std::int64_t> created_at(const Json& object) {
-  return api::from_timestamp(text_field(object, {"metadata", "creationTimestamp"}));
+  return parse_time(text_field(object, {"metadata", "creationTimestamp"}));
 }
 
 bool is_controlled_by(const Json& object, const std::string& uid) {

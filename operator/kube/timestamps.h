@@ -1,4 +1,4 @@
-// Civil time as leases and events have it; the rest of the operator's times are api::to_timestamp.
+// Civil time as leases and events have it; the rest of the operator's times use time_text().
 #pragma once
 
 #include <string>

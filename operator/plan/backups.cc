@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/timestamp.h"
 #include "operator/plan/backup_job.h"
 #include "operator/plan/release.h"
 #include "operator/plan/schedule.h"
@@ -115,9 +116,9 @@ class Planner {
     if (!is_scheduled(backup)) return false;
     const std::string digits = backup.name.substr(facts_.cluster.name.size() + 1);
     ASPEN_ASSERT(digits.size() == 12);
-    const auto due = api::from_timestamp(digits.substr(0, 4) + "-" + digits.substr(4, 2) + "-" +
-                                         digits.substr(6, 2) + "T" + digits.substr(8, 2) + ":" +
-                                         digits.substr(10) + ":00Z");
+    const auto due =
+        parse_time(digits.substr(0, 4) + "-" + digits.substr(4, 2) + "-" + digits.substr(6, 2) +
+                   "T" + digits.substr(8, 2) + ":" + digits.substr(10) + ":00Z");
     if (!due || *due >= last_due_ || schedule_->until(*due) != *due) return false;
     plan_.steps.emplace_back(RemoveBackup{backup.name, backup.uid});
     return true;
@@ -133,7 +134,7 @@ class Planner {
   }
 
   [[nodiscard]] std::string scheduled_name(std::int64_t due) const {
-    std::string time = api::to_timestamp(due).substr(0, 16);  // 2031-04-01T03:00
+    std::string time = time_text(due).substr(0, 16);  // 2031-04-01T03:00
     std::erase_if(time, [](char c) { return c < '0' || c > '9'; });
     return facts_.cluster.name + "-" + time;
   }
@@ -389,7 +390,7 @@ BackupPlan plan_backups(const BackupFacts& facts) {
   if (plan.record.message.empty() || facts.changes.reason == Reason::foreign_location) {
     const std::string& error = facts.changes.error;
     plan.record.message = "continuous backup (Deployment " + changes_name(facts.cluster) +
-                          ") has saved nothing since " + api::to_timestamp(lost) + ": " +
+                          ") has saved nothing since " + time_text(lost) + ": " +
                           (error.empty() ? "see its pod"
                                          : backup_error(facts.cluster, error, facts.changes.reason,
                                                         "spec.backup.to"));

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
+#include "node/base/timestamp.h"
 #include "operator/plan/rules.h"
 
 namespace aspen::plan {
@@ -78,7 +79,7 @@ Ruling renew(const View& view) {
     }
     const std::int64_t end = authority->since + view.facts().client_grace;
     if (const std::int64_t left = end - view.facts().now; left > 0) {
-      Decision decision = renewing(what + ": clients have until " + api::to_timestamp(end) +
+      Decision decision = renewing(what + ": clients have until " + time_text(end) +
                                    " to reload their certificates");
       decision.again_seconds = static_cast<int>(std::min<std::int64_t>(left, 60));
       return decision;

@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "node/base/assert.h"
+#include "node/base/timestamp.h"
 #include "operator/plan/rules.h"
 
 namespace aspen::plan {
@@ -102,7 +103,7 @@ std::string account_of(const View& view, int ordinal) {
   const Host* const host = silent_host(view, ordinal);
   ASPEN_ASSERT(host != nullptr);
   return "The Node " + view.host(ordinal) + " of " + pod_name(view.cluster(), ordinal) +
-         " has been unreachable since " + api::to_timestamp(host->silent_since);
+         " has been unreachable since " + time_text(host->silent_since);
 }
 
 // Out of the configuration. One without a vote goes first, where the member was being replaced.
@@ -158,7 +159,7 @@ std::string outlook(const View& view, int ordinal) {
            "node.kubernetes.io/out-of-service, or after spec.replaceAfter if that is set";
   }
   if (!given_up(view, ordinal)) {
-    return "The member will be replaced at " + api::to_timestamp(host->silent_since + patience) +
+    return "The member will be replaced at " + time_text(host->silent_since + patience) +
            " unless the Node returns";
   }
   const std::string why = objection(view, ordinal);

@@ -4,6 +4,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/ids.h"
+#include "node/base/timestamp.h"
 #include "operator/plan/children.h"
 #include "operator/plan/claims.h"
 #include "operator/plan/enforcement.h"
@@ -187,9 +188,8 @@ std::string certificate_end(const View& view) {
   ASPEN_ASSERT(facts.certificate.not_after != 0);
   const std::string why = lasting_issuance(view);
   return "The certificate in Secret " + facts.certificate.secret +
-         (left > 0 ? " expires at " : " expired at ") +
-         api::to_timestamp(facts.certificate.not_after) + " and was not renewed" +
-         (why.empty() ? "" : ": " + why);
+         (left > 0 ? " expires at " : " expired at ") + time_text(facts.certificate.not_after) +
+         " and was not renewed" + (why.empty() ? "" : ": " + why);
 }
 
 // Voters that are down during an operation that did not stop them; empty: none. A rolling restart

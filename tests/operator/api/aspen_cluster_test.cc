@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "node/base/prng.h"
+#include "node/base/timestamp.h"
 
 namespace aspen::api {
 namespace {
@@ -341,12 +342,12 @@ TEST(Status, FindsConditionsByType) {
 // ---- times and ids
 
 TEST(Timestamp, IsWrittenAsKubernetesDoes) {
-  EXPECT_EQ(to_timestamp(0), "1970-01-01T00:00:00Z");
-  EXPECT_EQ(to_timestamp(951'782'400), "2000-02-29T00:00:00Z");
-  EXPECT_EQ(to_timestamp(1'764'061'205), "2025-11-25T09:00:05Z");
-  EXPECT_EQ(to_timestamp(4'107'542'399), "2100-02-28T23:59:59Z");
-  EXPECT_EQ(to_timestamp(4'107'542'400), "2100-03-01T00:00:00Z");
-  EXPECT_EQ(to_timestamp(-1), "1969-12-31T23:59:59Z");
+  EXPECT_EQ(time_text(0), "1970-01-01T00:00:00Z");
+  EXPECT_EQ(time_text(951'782'400), "2000-02-29T00:00:00Z");
+  EXPECT_EQ(time_text(1'764'061'205), "2025-11-25T09:00:05Z");
+  EXPECT_EQ(time_text(4'107'542'399), "2100-02-28T23:59:59Z");
+  EXPECT_EQ(time_text(4'107'542'400), "2100-03-01T00:00:00Z");
+  EXPECT_EQ(time_text(-1), "1969-12-31T23:59:59Z");
 }
 
 TEST(Timestamp, ComesBackForAnySecond) {
@@ -355,18 +356,18 @@ TEST(Timestamp, ComesBackForAnySecond) {
   for (int i = 0; i < 20'000; ++i) {
     // Years 1 to 9999.
     const auto seconds = static_cast<std::int64_t>(random.below(315'537'897'600)) - 62'135'596'800;
-    ASSERT_EQ(from_timestamp(to_timestamp(seconds)), seconds)
-        << "seed " << seed << ", " << to_timestamp(seconds);
+    ASSERT_EQ(parse_time(time_text(seconds)), seconds)
+        << "seed " << seed << ", " << time_text(seconds);
   }
 }
 
 TEST(Timestamp, DropsFractions) {
-  EXPECT_EQ(from_timestamp("1970-01-01T00:00:01.999999Z"), 1);
-  EXPECT_EQ(from_timestamp("2024-02-29T00:00:00.5Z"), 1'709'164'800);
+  EXPECT_EQ(parse_time("1970-01-01T00:00:01.999999Z"), 1);
+  EXPECT_EQ(parse_time("2024-02-29T00:00:00.5Z"), 1'709'164'800);
 }
 
 TEST(Timestamp, OfALeapSecondNeverHasAYearOfFiveDigits) {
-  EXPECT_EQ(from_timestamp("9999-12-31T23:59:60Z"), std::nullopt);
+  EXPECT_EQ(parse_time("9999-12-31T23:59:60Z"), std::nullopt);
 }
 
 TEST(Timestamp, OfARestoreIsNormalizedToUtc) {

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "node/base/timestamp.h"
 #include "operator/control/volume_job_reconciler.h"
 #include "operator/plan/backup_job.h"
 #include "tests/operator/control/pass_world.h"
@@ -55,7 +56,7 @@ class BackupReconcilerTest : public testing::Test {
     world_.kube.put(resources::pods, {{"metadata", metadata}, {"status", status}});
   }
   [[nodiscard]] std::string in(std::int64_t seconds) const {
-    return api::to_timestamp(world_.clock.wall().ns / 1'000'000'000 + seconds);
+    return time_text(world_.clock.wall().ns / 1'000'000'000 + seconds);
   }
   void request(const std::string& name, const Json& annotations = Json::object()) {
     world_.kube.put(
@@ -117,8 +118,8 @@ TEST_F(BackupReconcilerTest, ACopyWithoutStatusGetsItsResultBackAndDoesNotRun) {
   end_job("one", "Complete", R"({"file": "f.db", "restorable_from": "2026-01-01T00:00:00Z",
                                  "restorable_until": "2026-01-02T00:00:00Z"})");
   for (int i = 0; i < 2; ++i) reconcile();
-  EXPECT_EQ(api::to_timestamp(world_.cluster().backups.restorable_from), "2026-01-01T00:00:00Z");
-  EXPECT_EQ(api::to_timestamp(world_.cluster().backups.restorable_until), "2026-01-02T00:00:00Z");
+  EXPECT_EQ(time_text(world_.cluster().backups.restorable_from), "2026-01-01T00:00:00Z");
+  EXPECT_EQ(time_text(world_.cluster().backups.restorable_until), "2026-01-02T00:00:00Z");
   const Json saved = backups().front();
   world_.kube.erase(resources::aspen_backups, {"blue", "one"});
   request("one", saved.at("metadata").at("annotations"));
@@ -184,7 +185,7 @@ TEST_F(BackupReconcilerTest, TheWindowFollowsContinuousBackupAndItsErrorsAreRepo
     return KubeReply{200, log};
   };
   reconcile();
-  EXPECT_EQ(api::to_timestamp(world_.cluster().backups.restorable_until), saved);
+  EXPECT_EQ(time_text(world_.cluster().backups.restorable_until), saved);
   log += in(30) + R"( {"reason":"retrying","error":"AccessDenied"})" + "\n";
   world_.clock.advance(std::chrono::seconds(31));
   reconcile();

@@ -1,6 +1,7 @@
 // What a pass does at a Node that stays silent, and to a cluster that is put to sleep.
 #include <gtest/gtest.h>
 
+#include "node/base/timestamp.h"
 #include "operator/control/observe.h"
 #include "tests/operator/control/pass_world.h"
 
@@ -9,7 +10,7 @@ namespace {
 
 void put_node(PassWorld& world, int number, const char* ready, std::int64_t since) {
   const Json condition = {
-      {"type", "Ready"}, {"status", ready}, {"lastTransitionTime", api::to_timestamp(since)}};
+      {"type", "Ready"}, {"status", ready}, {"lastTransitionTime", time_text(since)}};
   world.kube.put(resources::nodes, {{"metadata", {{"name", "node-" + std::to_string(number)}}},
                                     {"status", {{"conditions", Json::array({condition})}}}});
 }

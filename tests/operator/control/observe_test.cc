@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/timestamp.h"
+
 namespace aspen::control {
 namespace {
 
@@ -202,7 +204,7 @@ Json event(const char* type, const char* reason, const std::string& at, const st
 }
 
 TEST(NewestRefusal, IsTheLastWarningThatIsNotLongAgo) {
-  const std::int64_t now = *api::from_timestamp("2026-12-01T10:00:00Z");
+  const std::int64_t now = *parse_time("2026-12-01T10:00:00Z");
   EXPECT_EQ(newest_refusal({}, now), "");
   EXPECT_EQ(newest_refusal({event("Warning", "FailedCreate", "2026-12-01T09:58:00Z", "second"),
                             event("Warning", "FailedCreate", "2026-12-01T09:55:00Z", "first"),

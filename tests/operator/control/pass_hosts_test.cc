@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "node/base/timestamp.h"
 #include "tests/operator/control/pass_world.h"
 
 namespace aspen::control {
@@ -117,14 +118,13 @@ TEST(Pass, TellsWhyKubernetesMakesNoPod) {
   FormedWorld world(3);
   const Json set = world.kube.get(resources::stateful_sets, world.key);
   const auto tell = [&world](const std::string& uid, const std::string& words) {
-    world.kube.put(
-        resources::events,
-        {{"metadata", {{"namespace", "blue"}, {"name", "event-" + uid}}},
-         {"type", "Warning"},
-         {"reason", "FailedCreate"},
-         {"regarding", {{"uid", uid}}},
-         {"deprecatedLastTimestamp", api::to_timestamp(world.clock.wall().ns / 1'000'000'000)},
-         {"note", words}});
+    world.kube.put(resources::events,
+                   {{"metadata", {{"namespace", "blue"}, {"name", "event-" + uid}}},
+                    {"type", "Warning"},
+                    {"reason", "FailedCreate"},
+                    {"regarding", {{"uid", uid}}},
+                    {"deprecatedLastTimestamp", time_text(world.clock.wall().ns / 1'000'000'000)},
+                    {"note", words}});
   };
   tell(text_field(set, {"metadata", "uid"}), "exceeded quota: small");
   tell("another", "of another one");

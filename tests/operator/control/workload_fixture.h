@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "node/base/timestamp.h"
 #include "tests/operator/control/pass_world.h"
 
 namespace aspen::control {
@@ -106,7 +107,7 @@ class WorkloadTest : public testing::Test {
                                         {"note", note}});
   }
   [[nodiscard]] std::string timestamp() const {
-    return api::to_timestamp(world_.clock.wall().ns / 1'000'000'000);
+    return time_text(world_.clock.wall().ns / 1'000'000'000);
   }
   [[nodiscard]] Json probe() const {
     return world_.kube.get(resources::claims, name_of("probe-c"));

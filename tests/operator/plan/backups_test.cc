@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "node/base/timestamp.h"
 #include "operator/plan/backup_job.h"
 #include "operator/plan/ownership.h"
 #include "operator/plan/standby.h"
@@ -58,7 +59,7 @@ class BackupsTest : public testing::Test {
   }
 
   api::Cluster cluster_;
-  std::int64_t now_ = api::from_timestamp("2031-04-02T01:00:00Z").value();
+  std::int64_t now_ = parse_time("2031-04-02T01:00:00Z").value();
   const std::int64_t due_ = now_ - 22 * hour;
   std::vector<Backup> backups_;
   std::map<std::string, BackupJob> jobs_;

@@ -6,13 +6,14 @@
 #include <string>
 #include <vector>
 
+#include "node/base/timestamp.h"
 #include "operator/api/aspen_cluster.h"
 
 namespace aspen::plan {
 namespace {
 
 std::int64_t at(const std::string& time) {
-  return api::from_timestamp(time).value();
+  return parse_time(time).value();
 }
 
 struct Case {
@@ -58,7 +59,7 @@ TEST(Schedule, FindsTheNextTimes) {
     std::int64_t time = at(each.from);
     for (const char* const next : each.next) {
       time = schedule->after(time);
-      EXPECT_EQ(api::to_timestamp(time), next) << each.schedule;
+      EXPECT_EQ(time_text(time), next) << each.schedule;
       EXPECT_EQ(schedule->until(time), time) << each.schedule;
       EXPECT_EQ(schedule->until(time + 59), time) << each.schedule;
       EXPECT_LT(schedule->until(time - 1), time) << each.schedule;
@@ -91,7 +92,7 @@ TEST(Schedule, FollowsDaylightSavingTime) {
     for (const char* const next : each.next) {
       EXPECT_LE(schedule.until(at(next) - 1), time) << next;
       time = schedule.after(time);
-      EXPECT_EQ(api::to_timestamp(time), next) << each.schedule;
+      EXPECT_EQ(time_text(time), next) << each.schedule;
       EXPECT_EQ(schedule.until(time + 59), time) << next;
     }
   }

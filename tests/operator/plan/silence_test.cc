@@ -1,6 +1,7 @@
 // Members of Nodes that are there and do not answer.
 #include <gtest/gtest.h>
 
+#include "node/base/timestamp.h"
 #include "tests/operator/plan/sample.h"
 
 namespace aspen::plan {
@@ -47,7 +48,7 @@ TEST(SilentNode, IsLeftToPeopleUnlessTheSpecificationSaysAfterHowLong) {
   sample.facts.cluster.spec.replace_after = 0;
   EXPECT_TRUE(says(sample, "spec.replaceAfter"));
   sample.facts.cluster.spec.replace_after = patience + 1;
-  EXPECT_TRUE(says(sample, "replaced at " + api::to_timestamp(sample_now + 1)));
+  EXPECT_TRUE(says(sample, "replaced at " + time_text(sample_now + 1)));
   // Nobody knows since when.
   sample = silent_node();
   sample.facts.hosts.at("node-1").silent_since = 0;

@@ -9,6 +9,7 @@
 #include <string>
 #include <thread>
 
+#include "node/base/timestamp.h"
 #include "node/platform/posix/clock.h"
 #include "operator/adapter/kube/condition_sleeper.h"
 #include "operator/adapter/kube/cpprest_transport.h"
@@ -282,7 +283,7 @@ TEST_F(RealApiServer, ALeaseGoesFromHandToHand) {
   std::jthread second_thread([&second](const std::stop_token& stop) { second->run(stop); });
   const auto lease = api_->get(resources::leases, {"default", "aspen-operator"}, never_);
   ASSERT_TRUE(lease);
-  EXPECT_TRUE(api::from_timestamp(text_field(*lease, {"spec", "renewTime"})));
+  EXPECT_TRUE(parse_time(text_field(*lease, {"spec", "renewTime"})));
   EXPECT_TRUE(eventually([&] {
     const auto now = api_->get(resources::leases, {"default", "aspen-operator"}, never_);
     return now && version_of(*now) != version_of(*lease);
