@@ -5,17 +5,11 @@
 #include "node/base/assert.h"
 #include "node/base/timestamp.h"
 #include "operator/api/aspen_cluster.h"
+#include "operator/api/json_text.h"
 
 namespace aspen::api {
 
 namespace {
-
-// Empty if it is no text.
-std::string text_at(const Json& object, const char* pointer) {
-  const Json::json_pointer at(pointer);
-  if (!object.contains(at) || !object.at(at).is_string()) return {};
-  return object.at(at).get<std::string>();
-}
 
 constexpr std::pair<Client::Access, const char*> client_access_names[] = {
     {Client::Access::none, "None"},
@@ -24,16 +18,15 @@ constexpr std::pair<Client::Access, const char*> client_access_names[] = {
 
 Client::Status decode_client_status(const Json& object) {
   Client::Status status;
-  const Json::json_pointer ready("/status/ready");
-  if (!object.contains(ready)) return status;
-  status.ready = object.at(ready) == true;
-  status.message = text_at(object, "/status/message");
-  status.not_after = parse_time(text_at(object, "/status/notAfter")).value_or(0);
+  if (!object.contains("ready")) return status;
+  status.ready = flag_of(object, "ready");
+  status.message = text_of(object, "message");
+  status.not_after = parse_time(text_of(object, "notAfter")).value_or(0);
   status.access = Client::Access::unrecorded;
   for (const auto& [access, name] : client_access_names) {
-    if (text_at(object, "/status/access") == name) status.access = access;
+    if (text_of(object, "access") == name) status.access = access;
   }
-  status.legacy_access_to = text_at(object, "/status/legacyAccessTo");
+  status.legacy_access_to = text_of(object, "legacyAccessTo");
   return status;
 }
 
@@ -41,28 +34,28 @@ Client::Status decode_client_status(const Json& object) {
 
 tl::expected<Client, std::string> decode_client(const Json& object) {
   Client client;
-  client.name = text_at(object, "/metadata/name");
-  client.space = text_at(object, "/metadata/namespace");
-  client.uid = text_at(object, "/metadata/uid");
+  client.name = text_field(object, {"metadata", "name"});
+  client.space = text_field(object, {"metadata", "namespace"});
+  client.uid = text_field(object, {"metadata", "uid"});
   if (client.name.empty() || client.space.empty() || client.uid.empty()) {
     return tl::unexpected(std::string("metadata: name, namespace and uid are required"));
   }
-  client.cluster = text_at(object, "/spec/cluster");
+  client.cluster = text_field(object, {"spec", "cluster"});
   if (client.cluster.empty()) {
     return tl::unexpected(std::string("spec.cluster: expected the name of an AspenCluster"));
   }
-  const std::string space = text_at(object, "/spec/clusterNamespace");
+  const std::string space = text_field(object, {"spec", "clusterNamespace"});
   client.cluster_space = space.empty() ? client.space : space;
-  const std::string secret = text_at(object, "/spec/secretName");
+  const std::string secret = text_field(object, {"spec", "secretName"});
   client.secret = secret.empty() ? client.name : secret;
   ASPEN_ASSERT(!client.cluster_space.empty() && !client.secret.empty());
   auto access =
       decode_access(object.value("/spec/access"_json_pointer, Json::array()), "spec.access");
   if (!access) return tl::unexpected(access.error());
   client.access = *std::move(access);
-  client.service_account = text_at(object, "/spec/serviceAccountName");
+  client.service_account = text_field(object, {"spec", "serviceAccountName"});
   client.full_access = object.value("/spec/fullAccess"_json_pointer, Json()) == true;
-  client.status = decode_client_status(object);
+  client.status = decode_client_status(child_of(object, "status"));
   return client;
 }
 

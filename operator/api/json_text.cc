@@ -46,4 +46,27 @@ std::vector<std::string> list_of_texts(const Json& object, const char* name) {
   return texts;
 }
 
+const Json* field(const Json& object, Path path) {
+  const Json* at = &object;
+  for (const std::string_view name : path) {
+    if (!at->is_object()) return nullptr;
+    const auto found = at->find(name);
+    if (found == at->end()) return nullptr;
+    at = &*found;
+  }
+  return at;
+}
+
+std::string text_field(const Json& object, Path path) {
+  const Json* found = field(object, path);
+  if (found == nullptr || !found->is_string()) return {};
+  return found->get_ref<const std::string&>();
+}
+
+const Json& list_field(const Json& object, Path path) {
+  static const Json none = Json::array();
+  const Json* const found = field(object, path);
+  return found != nullptr && found->is_array() ? *found : none;
+}
+
 }  // namespace aspen::api

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -22,5 +23,13 @@ using Json = nlohmann::json;
 [[nodiscard]] std::int64_t number_of(const Json& object, const char* name);
 [[nodiscard]] bool flag_of(const Json& object, const char* name);
 [[nodiscard]] std::vector<std::string> list_of_texts(const Json& object, const char* name);
+
+// A member of nested objects, by the names that lead to it.
+using Path = std::initializer_list<std::string_view>;
+// Null if there is no such field.
+[[nodiscard]] const Json* field(const Json& object, Path path);
+// Empty if the field is absent or of another type.
+[[nodiscard]] std::string text_field(const Json& object, Path path);
+[[nodiscard]] const Json& list_field(const Json& object, Path path);
 
 }  // namespace aspen::api

@@ -11,15 +11,9 @@ namespace aspen::control {
 
 namespace {
 
-std::string image_in(const Json& pod) {
-  const Json* const containers = field(pod, {"containers"});
-  const bool some = containers != nullptr && containers->is_array() && !containers->empty();
-  return some ? text_field(containers->front(), {"image"}) : std::string();
-}
-
 // The image's repository and the pull secrets may have been other ones than the operator's of now.
 plan::Defaults defaults_in(const Json& pod, const api::Spec& spec, plan::Defaults defaults) {
-  const std::string image = image_in(pod);
+  const std::string image = plan::container_text(pod, "image");
   const std::size_t colon = image.rfind(':');
   const std::string version = spec.version.empty() ? defaults.version : spec.version;
   if (colon != std::string::npos && colon > 0 && image.substr(colon + 1) == version) {
@@ -86,7 +80,8 @@ std::optional<plan::PodDesign> adopted_design(const api::Cluster& cluster,
   if (first) then.pod_user = plan::Defaults().pod_user;
   plan::PodDesign design = plan::draw_pods(cluster, then);
   // Another image was asked for while no operator looked.
-  if (image_in(design.pod.at("spec")) != image_in(*pod)) return std::nullopt;
+  const std::string image = plan::container_text(*pod, "image");
+  if (plan::container_text(design.pod.at("spec"), "image") != image) return std::nullopt;
   if (first) add_scratch(design.pod.at("spec"));
   return design;
 }

@@ -64,11 +64,8 @@ StepResult<Object> ChildWriter::adopt(const ApiResource& resource, const Json& o
   }
   const std::string name = text_field(object, {"metadata", "name"});
   Json owners = plan::metadata_of(cluster_, name).at("ownerReferences");
-  const Json* const others = field(object, {"metadata", "ownerReferences"});
-  if (others != nullptr && others->is_array()) {
-    for (const Json& other : *others) {
-      if (text_field(other, {"uid"}) != cluster_.uid) owners.push_back(other);
-    }
+  for (const Json& other : list_field(object, {"metadata", "ownerReferences"})) {
+    if (text_field(other, {"uid"}) != cluster_.uid) owners.push_back(other);
   }
   Patch patch;
   patch.body["metadata"]["ownerReferences"] = std::move(owners);

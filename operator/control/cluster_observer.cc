@@ -18,11 +18,10 @@ constexpr const char* front_of_claims = "data-";
 // A node without its log exits before it can report. Other storage failures have the same exit
 // status and may pass, so only its output tells them apart.
 bool exited_without_log(ClusterApi& api, const Json& pod) {
-  const Json* const statuses = field(pod, {"status", "containerStatuses"});
-  if (statuses == nullptr || !statuses->is_array()) return false;
+  const Json& statuses = list_field(pod, {"status", "containerStatuses"});
   const auto node = std::ranges::find_if(
-      *statuses, [](const Json& status) { return text_field(status, {"name"}) == "aspen"; });
-  if (node == statuses->end()) return false;
+      statuses, [](const Json& status) { return text_field(status, {"name"}) == "aspen"; });
+  if (node == statuses.end()) return false;
   const char* const run = field(*node, {"state", "waiting"}) != nullptr ? "lastState" : "state";
   if (number_field(*node, {run, "terminated", "exitCode"}) != exit_durability) return false;
   const ApiResult<std::string> output =

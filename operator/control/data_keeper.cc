@@ -16,9 +16,7 @@ namespace {
 
 Json owners_to_set(const Json& object, const api::Cluster& cluster) {
   Json owners = plan::data_owners(cluster);
-  const Json* const present = field(object, {"metadata", "ownerReferences"});
-  if (present == nullptr || !present->is_array()) return owners;
-  for (const Json& owner : *present) {
+  for (const Json& owner : list_field(object, {"metadata", "ownerReferences"})) {
     if (text_field(owner, {"uid"}) != cluster.uid) owners.push_back(owner);
   }
   return owners;

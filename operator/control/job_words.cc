@@ -41,12 +41,11 @@ LastWords last_words_of(const Json& container) {
 // The status of aspenctl's container; an empty object if there is none yet.
 const Json& client_status(const Json& pod) {
   static const Json none = Json::object();
-  const Json* const statuses = field(pod, {"status", "containerStatuses"});
-  if (statuses == nullptr || !statuses->is_array() || statuses->empty()) return none;
-  for (const Json& each : *statuses) {
+  const Json& statuses = list_field(pod, {"status", "containerStatuses"});
+  for (const Json& each : statuses) {
     if (text_field(each, {"name"}) == plan::client_container) return each;
   }
-  return statuses->front();
+  return statuses.empty() ? none : statuses.front();
 }
 
 // aspenctl has failed, and a sidecar keeps the Job from noticing.

@@ -20,17 +20,10 @@ namespace {
 
 constexpr const char* out_of_service_taint = "node.kubernetes.io/out-of-service";
 
-// The items of a list, or none.
-const Json& list_of(const Json& object, Path path) {
-  static const Json none = Json::array();
-  const Json* const found = field(object, path);
-  return found != nullptr && found->is_array() ? *found : none;
-}
-
 // Why a container does not run, the init containers' first.
 void observe_waiting(const Json& pod, plan::Pod& out) {
   for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
-    for (const Json& status : list_of(pod, {"status", list})) {
+    for (const Json& status : list_field(pod, {"status", list})) {
       const std::string reason = text_field(status, {"state", "waiting", "reason"});
       // Ordinary on the way up.
       if (reason.empty() || reason == "ContainerCreating" || reason == "PodInitializing") continue;
@@ -56,7 +49,7 @@ std::optional<plan::Requirement> requirement_of(const Json& expression) {
   out.key = text_field(expression, {"key"});
   if (is == operators.end() || out.key.empty()) return std::nullopt;
   out.is = is->second;
-  for (const Json& value : list_of(expression, {"values"})) {
+  for (const Json& value : list_field(expression, {"values"})) {
     if (!value.is_string()) return std::nullopt;
     out.values.push_back(value.get<std::string>());
   }
@@ -78,8 +71,8 @@ plan::NodeSelector selector_of(const Json& terms) {
   plan::NodeSelector selector;
   for (const Json& term : terms) {
     plan::SelectorTerm& out = selector.emplace_back();
-    if (!read_requirements(list_of(term, {"matchExpressions"}), out.labels) ||
-        !read_requirements(list_of(term, {"matchFields"}), out.fields)) {
+    if (!read_requirements(list_field(term, {"matchExpressions"}), out.labels) ||
+        !read_requirements(list_field(term, {"matchFields"}), out.fields)) {
       return {};
     }
   }
@@ -113,7 +106,7 @@ std::string request_of(const Json& claim) {
 }
 
 const Json* controller_reference(const Json& object) {
-  for (const Json& owner : list_of(object, {"metadata", "ownerReferences"})) {
+  for (const Json& owner : list_field(object, {"metadata", "ownerReferences"})) {
     if (is_true(owner, {"controller"})) return &owner;
   }
   return nullptr;
@@ -122,7 +115,7 @@ const Json* controller_reference(const Json& object) {
 }  // namespace
 
 const Json* condition_of(const Json& object, const std::string& type) {
-  for (const Json& condition : list_of(object, {"status", "conditions"})) {
+  for (const Json& condition : list_field(object, {"status", "conditions"})) {
     if (text_field(condition, {"type"}) == type) return &condition;
   }
   return nullptr;
@@ -143,7 +136,7 @@ plan::Workload observe_workload(const Json& stateful_set) {
   const auto generation = number_field(stateful_set, {"metadata", "generation"});
   const auto seen = number_field(stateful_set, {"status", "observedGeneration"});
   out.observed = generation && seen && *seen >= *generation;
-  const Json& claims = list_of(stateful_set, {"spec", "volumeClaimTemplates"});
+  const Json& claims = list_field(stateful_set, {"spec", "volumeClaimTemplates"});
   if (!claims.empty()) {
     out.storage_class = text_field(claims.front(), {"spec", "storageClassName"});
     out.volume_size = request_of(claims.front());
@@ -210,7 +203,7 @@ plan::Host observe_host(const Json& node) {
   if (ready != nullptr && !is_ready) {
     out.silent_since = parse_time(text_field(*ready, {"lastTransitionTime"})).value_or(0);
   }
-  for (const Json& taint : list_of(node, {"spec", "taints"})) {
+  for (const Json& taint : list_field(node, {"spec", "taints"})) {
     const bool ends = text_field(taint, {"key"}) == out_of_service_taint;
     if (ends) out.state = plan::HostState::out_of_service;
   }
@@ -226,7 +219,7 @@ plan::Host observe_host(const Json& node) {
 // zone outlive all Nodes in it.
 void observe_volume(const Json& volume, plan::Claim& claim) {
   claim.nodes =
-      selector_of(list_of(volume, {"spec", "nodeAffinity", "required", "nodeSelectorTerms"}));
+      selector_of(list_field(volume, {"spec", "nodeAffinity", "required", "nodeSelectorTerms"}));
   const bool disk =
       field(volume, {"spec", "local"}) != nullptr || field(volume, {"spec", "hostPath"}) != nullptr;
   claim.local = !claim.nodes.empty() && (disk || plan::names_nodes(claim.nodes));
@@ -272,7 +265,7 @@ bool is_orphan(const Json& object) {
 
 bool is_owned_by(const Json& object, const std::string& uid) {
   ASPEN_ASSERT(!uid.empty());
-  for (const Json& owner : list_of(object, {"metadata", "ownerReferences"})) {
+  for (const Json& owner : list_field(object, {"metadata", "ownerReferences"})) {
     if (text_field(owner, {"uid"}) == uid) return true;
   }
   return false;
@@ -280,7 +273,7 @@ bool is_owned_by(const Json& object, const std::string& uid) {
 
 bool is_owned_by_another(const Json& object, const std::string& uid) {
   ASPEN_ASSERT(!uid.empty());
-  for (const Json& owner : list_of(object, {"metadata", "ownerReferences"})) {
+  for (const Json& owner : list_field(object, {"metadata", "ownerReferences"})) {
     if (text_field(owner, {"kind"}) == api::kind && text_field(owner, {"uid"}) != uid) return true;
   }
   return false;

@@ -52,8 +52,7 @@ Priority priority_of_client(const Change& change) {
 Wakeups wakeups_of_client_secret(const PackedObject& packed, const Caches& caches) {
   Wakeups keys;
   const Object secret = packed.unpack();
-  const Json* const owners = field(*secret, {"metadata", "ownerReferences"});
-  for (const Json& owner : owners == nullptr ? Json::array() : *owners) {
+  for (const Json& owner : list_field(*secret, {"metadata", "ownerReferences"})) {
     const Object client = caches.store(resources::aspen_clients)
                               .find({packed.name().space, text_field(owner, {"name"})});
     if (client == nullptr) continue;

@@ -88,9 +88,7 @@ ApiErrorKind kind_of(KubeMethod method, Code code) {
 
 // Why a PodDisruptionBudget refuses an eviction; nothing if none does.
 std::optional<std::string> refusal_of_budget(const Json& status) {
-  const Json* const causes = field(status, {"details", "causes"});
-  if (causes == nullptr || !causes->is_array()) return std::nullopt;
-  for (const Json& cause : *causes) {
+  for (const Json& cause : list_field(status, {"details", "causes"})) {
     if (text_field(cause, {"reason"}) == "DisruptionBudget") return text_field(cause, {"message"});
   }
   return std::nullopt;

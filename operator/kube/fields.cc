@@ -2,23 +2,6 @@
 
 namespace aspen::kube {
 
-const Json* field(const Json& object, Path path) {
-  const Json* at = &object;
-  for (const std::string_view name : path) {
-    if (!at->is_object()) return nullptr;
-    const auto found = at->find(name);
-    if (found == at->end()) return nullptr;
-    at = &*found;
-  }
-  return at;
-}
-
-std::string text_field(const Json& object, Path path) {
-  const Json* found = field(object, path);
-  if (found == nullptr || !found->is_string()) return {};
-  return found->get_ref<const std::string&>();
-}
-
 NamespacedName namespaced_name(const Json& object) {
   return {text_field(object, {"metadata", "namespace"}), text_field(object, {"metadata", "name"})};
 }

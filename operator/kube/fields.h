@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <initializer_list>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -13,14 +12,13 @@
 
 namespace aspen::kube {
 
+using api::field;
+using api::list_field;
 using api::parse_json;
+using api::Path;
+using api::text_field;
 using Json = nlohmann::json;
-using Path = std::initializer_list<std::string_view>;
 
-// Null if there is no such field.
-[[nodiscard]] const Json* field(const Json& object, Path path);
-// Empty if it is no text.
-[[nodiscard]] std::string text_field(const Json& object, Path path);
 // That of an object of Kubernetes; empty if it has none.
 [[nodiscard]] std::string version_of(const Json& object);
 [[nodiscard]] NamespacedName namespaced_name(const Json& object);

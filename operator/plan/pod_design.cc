@@ -15,45 +15,26 @@ using api::Json;
 
 namespace {
 
-// What stands at a path of names, or null.
-const Json* look(const Json* object, std::initializer_list<const char*> path) {
-  for (const char* const name : path) {
-    if (object == nullptr || !object->is_object()) return nullptr;
-    const auto found = object->find(name);
-    object = found == object->end() ? nullptr : &*found;
-  }
-  return object;
-}
-
-// Of the first container of a pod's specification; empty if it has no such text.
-std::string of_container(const Json* pod, const char* name) {
-  const Json* const containers = look(pod, {"containers"});
-  const bool some = containers != nullptr && containers->is_array() && !containers->empty();
-  const Json* const text = some ? look(&containers->front(), {name}) : nullptr;
-  return text != nullptr && text->is_string() ? text->get<std::string>() : std::string();
-}
-
 // No schema checks an annotation: whoever may edit the StatefulSet may have written anything.
 std::optional<PodDesign> read_design(const Json* stateful_set) {
-  const Json* const text = look(stateful_set, {"metadata", "annotations", design_annotation});
-  if (text == nullptr || !text->is_string()) return std::nullopt;
-  return parse_design(text->get_ref<const std::string&>());
+  if (stateful_set == nullptr) return std::nullopt;
+  return parse_design(
+      api::text_field(*stateful_set, {"metadata", "annotations", design_annotation}));
 }
 
 // Pods that end by themselves meanwhile must not begin with a release that the others do not
 // understand: the design waits until somebody asks for one between them.
 bool skips_release(const PodDesign& written, const api::Spec& spec) {
-  const Json* const version = look(&written.asked, {"version"});
-  if (!spec.image.empty() || version == nullptr || !version->is_string()) return false;
-  return !release_between(version->get<std::string>(), spec.version).empty();
+  return spec.image.empty() &&
+         !release_between(api::text_of(written.asked, "version"), spec.version).empty();
 }
 
 bool admits_revoked_clients(const Json& pod, const api::Cluster& cluster, const Present& present) {
   if (present.revocations.empty() || cluster.spec.tls != api::TlsMode::managed) return false;
-  const Json* const started_with = look(&pod, {"metadata", "annotations", revocations_annotation});
+  const std::string started_with =
+      api::text_field(pod, {"metadata", "annotations", revocations_annotation});
   return !has_volume(pod.at("spec"), crl_volume) ||
-         (turns_auth_off(cluster) &&
-          (started_with == nullptr || *started_with != restart_mark(cluster, present.revocations)));
+         (turns_auth_off(cluster) && started_with != restart_mark(cluster, present.revocations));
 }
 
 // On the pods of a roll to quic-or-tcp: the transport that it leaves, and the generation that asked
@@ -69,12 +50,12 @@ bool configures(const PodDesign& design, const std::string& transport) {
 // The only transport of members that may still run; empty: all members accept both.
 std::string exclusive_transport(const PodDesign& written, bool rolled) {
   if (written.config.find("peer-transport") == std::string::npos) return "tcp";
-  const bool older = look(&written.asked, {"image"}) == nullptr &&
+  const bool older = !written.asked.contains("image") &&
                      is_before(api::text_of(written.asked, "version"), "0.6.0");
   if (!older && configures(written, "quic")) return "quic";
   if (rolled) return {};
   const Json* const former =
-      look(&written.pod, {"metadata", "annotations", former_transport_annotation});
+      api::field(written.pod, {"metadata", "annotations", former_transport_annotation});
   if (former == nullptr || !former->is_string()) return unknown_transport;
   const auto& text = former->get_ref<const std::string&>();
   return text.substr(0, text.find('/'));
@@ -122,25 +103,29 @@ PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,
               : draw_pods(cluster, defaults);
 }
 
+std::string container_text(const Json& pod, const char* name) {
+  const Json& containers = api::list_field(pod, {"containers"});
+  return containers.empty() ? std::string() : api::text_of(containers.front(), name);
+}
+
 bool has_volume(const Json& pod, const char* name) {
-  const Json* const volumes = look(&pod, {"volumes"});
+  const Json* const volumes = api::field(pod, {"volumes"});
   return volumes != nullptr && std::ranges::any_of(*volumes, [name](const Json& volume) {
-           const Json* const found = look(&volume, {"name"});
-           return found != nullptr && *found == name;
+           return api::text_of(volume, "name") == name;
          });
 }
 
 std::optional<PodDesign> parse_design(const std::string& text) {
   const Json written = api::parse_json(text).value_or(Json());
-  const Json* const asked = look(&written, {"asked"});
-  const Json* const config = look(&written, {"config"});
-  const Json* const pod = look(&written, {"pod"});
-  const Json* const spec = look(pod, {"spec"});
-  const bool runs = !of_container(spec, "name").empty() && !of_container(spec, "image").empty();
+  const Json* const asked = api::field(written, {"asked"});
+  const Json* const config = api::field(written, {"config"});
+  const Json& pod = api::child_of(written, "pod");
+  const Json& spec = api::child_of(pod, "spec");
+  const bool runs = !container_text(spec, "name").empty() && !container_text(spec, "image").empty();
   const bool whole =
       runs && asked != nullptr && asked->is_object() && config != nullptr && config->is_string();
   if (!whole) return std::nullopt;
-  return PodDesign{*asked, config->get<std::string>(), *pod};
+  return PodDesign{*asked, config->get<std::string>(), pod};
 }
 
 std::string to_text(const PodDesign& design) {

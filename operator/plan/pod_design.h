@@ -33,6 +33,8 @@ struct Present {
                                     const Present& present);
 // `pod`: the specification of a pod.
 [[nodiscard]] bool has_volume(const api::Json& pod, const char* name);
+// A field of the first container of a pod's specification; empty if it has no such text.
+[[nodiscard]] std::string container_text(const api::Json& pod, const char* name);
 // As the annotation has it.
 [[nodiscard]] std::string to_text(const PodDesign& design);
 // Nothing if it is incomplete.
