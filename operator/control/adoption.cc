@@ -72,8 +72,7 @@ std::optional<plan::PodDesign> adopted_design(const api::Cluster& cluster,
   const Json* const pod = field(stateful_set, {"spec", "template", "spec"});
   // One that was made a moment ago is bare still.
   if (pod == nullptr || field(*pod, {"volumes"}) == nullptr ||
-      plan::parse_design(
-          text_field(stateful_set, {"metadata", "annotations", plan::design_annotation})))
+      plan::parse_design(annotation_of(stateful_set, plan::design_annotation)))
     return std::nullopt;
   plan::Defaults then = defaults_in(*pod, cluster.spec, defaults);
   const bool first = plan::has_volume(*pod, "tmp");

@@ -23,7 +23,7 @@ constexpr const char* common_name_annotation = "aspen.io/common-name";
 
 // A Secret or request that cert-manager made for that Certificate.
 bool is_from_cert_manager(const Json& object, const std::string& certificate) {
-  return text_field(object, {"metadata", "annotations", name_annotation}) == certificate;
+  return annotation_of(object, name_annotation) == certificate;
 }
 
 // Why a request was not granted, as whoever decided on it says; empty: it was, or nobody did yet.
@@ -54,8 +54,8 @@ Json CaIssuer::certificate() const {
   const Object seen = ports_.api.seen(resources::secrets, name());
   const Json none;
   const Json& secret = seen == nullptr ? none : *seen;
-  std::string common_name = text_field(secret, {"metadata", "annotations", common_name_annotation});
-  std::string wish = text_field(secret, {"metadata", "annotations", api::renew_ca_annotation});
+  std::string common_name = annotation_of(secret, common_name_annotation);
+  std::string wish = annotation_of(secret, api::renew_ca_annotation);
   if (common_name.empty() || (!cluster_.renew_ca.empty() && cluster_.renew_ca != wish)) {
     wish = cluster_.renew_ca;
     common_name = cluster_.name + "-ca-" + to_hex(checksum64(cluster_.uid + " " + wish));
@@ -206,7 +206,7 @@ std::string CaIssuer::newest_refusal() const {
 }
 
 void CaIssuer::tie(const Json& secret, const Json& certificate) {
-  const std::string uid = text_field(certificate, {"metadata", "uid"});
+  const std::string uid = uid_of(certificate);
   if (uid.empty() || is_owned_by(secret, uid)) return;
   Json owners = Json::array();
   if (const Json* const others = field(secret, {"metadata", "ownerReferences"})) owners = *others;
@@ -215,9 +215,9 @@ void CaIssuer::tie(const Json& secret, const Json& certificate) {
                     {"name", name()},
                     {"uid", uid}});
   Patch patch;
-  patch.body = {{"metadata",
-                 {{"resourceVersion", text_field(secret, {"metadata", "resourceVersion"})},
-                  {"ownerReferences", std::move(owners)}}}};
+  patch.body = {
+      {"metadata",
+       {{"resourceVersion", version_of(secret)}, {"ownerReferences", std::move(owners)}}}};
   // If it changed meanwhile, the next pass sees it.
   static_cast<void>(ports_.api.patch(resources::secrets, name(), patch));
 }
@@ -230,7 +230,7 @@ void CaIssuer::retire(const Json& secret) {
   if (present && (is_controlled_by(*present, cluster_.uid) || is_orphan_of(*present, cluster_))) {
     tie(secret, *present);
     RemoveOptions options;
-    options.uid = text_field(*present, {"metadata", "uid"});
+    options.uid = uid_of(*present);
     static_cast<void>(ports_.api.remove(resources::certificates, name(), options));
   } else if (!present && present.error().kind == ApiErrorKind::not_found) {
     // Where it could not be tied it stays, but not its key, and we look at it no more.

@@ -37,9 +37,9 @@ bool is_trusted_ca(const ClusterApi& api, const api::Cluster& cluster, const Jso
 
 std::string state_of(const Json& object) {
   const auto generation = number_field(object, {"metadata", "generation"});
-  const std::string uid = text_field(object, {"metadata", "uid"});
+  const std::string uid = uid_of(object);
   if (generation) return uid + " " + std::to_string(*generation);
-  return uid + " v" + text_field(object, {"metadata", "resourceVersion"});
+  return uid + " v" + version_of(object);
 }
 
 bool is_orphan_of(const Json& object, const api::Cluster& cluster) {
@@ -52,8 +52,7 @@ StepResult<> confirm_owner(ClusterApi& api, const api::Cluster& cluster) {
   const ApiResult<ObjectList> clusters = api.list(resources::aspen_clusters);
   if (!clusters) return Obstacle::of(resources::aspen_clusters, cluster.name, clusters.error());
   for (const Json& each : clusters->items) {
-    const bool deleting = field(each, {"metadata", "deletionTimestamp"}) != nullptr;
-    if (text_field(each, {"metadata", "uid"}) == cluster.uid && !deleting) return {};
+    if (uid_of(each) == cluster.uid && !is_deleting(each)) return {};
   }
   return Obstacle::outdated();
 }
@@ -69,7 +68,7 @@ StepResult<Object> ChildWriter::adopt(const ApiResource& resource, const Json& o
   }
   Patch patch;
   patch.body["metadata"]["ownerReferences"] = std::move(owners);
-  only_as_seen(patch.body, text_field(object, {"metadata", "uid"}), version_of(object));
+  only_as_seen(patch.body, uid_of(object), version_of(object));
   ApiResult<Json> adopted = api_.patch(resource, name, patch);
   if (!adopted) return Obstacle::of(resource, name, adopted.error());
   return std::make_shared<const Json>(*std::move(adopted));
@@ -157,7 +156,7 @@ StepResult<> ChildWriter::drop(const ApiResource& resource, const std::string& n
   if (live == nullptr) return {};
   if (!is_controlled_by(*live, cluster_.uid) && !is_orphan_of(*live, cluster_)) return {};
   RemoveOptions options;
-  options.uid = text_field(*live, {"metadata", "uid"});
+  options.uid = uid_of(*live);
   const ApiResult<void> removed = api_.remove(resource, name, options);
   if (!removed && removed.error().kind != ApiErrorKind::not_found) {
     return Obstacle::of(resource, name, removed.error());

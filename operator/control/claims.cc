@@ -35,8 +35,7 @@ bool has_metadata(const Json& claim, const api::Storage& storage) {
     });
   };
   return has_all("labels", storage.labels) && has_all("annotations", storage.annotations) &&
-         text_field(claim, {"metadata", "annotations", metadata_annotation}) ==
-             metadata_checksum(storage);
+         annotation_of(claim, metadata_annotation) == metadata_checksum(storage);
 }
 
 // Server-side apply removes the labels and annotations that the last apply had and this one lacks.
@@ -52,9 +51,7 @@ StepResult<> mark_claim(ClusterApi& api, const api::Cluster& cluster, const Json
   const bool labelled = cluster.spec.paused || has_metadata(claim, storage);
   if (noted && labelled) return {};
   const std::string name = text_field(claim, {"metadata", "name"});
-  Json metadata = {{"name", name},
-                   {"namespace", cluster.space},
-                   {"uid", text_field(claim, {"metadata", "uid"})}};
+  Json metadata = {{"name", name}, {"namespace", cluster.space}, {"uid", uid_of(claim)}};
   if (!storage.labels.empty()) metadata["labels"] = storage.labels;
   if (std::string checksum = metadata_checksum(storage); !checksum.empty()) {
     metadata["annotations"] = storage.annotations;
@@ -144,8 +141,7 @@ plan::Expansion observe_expansion(ClusterApi& api, const plan::Claim& claim, std
 std::optional<plan::Probe> observe_probe(ClusterApi& api, const plan::Facts& facts) {
   const Object object = api.seen(resources::claims, plan::probe_name(facts.cluster));
   if (object == nullptr) return std::nullopt;
-  plan::Probe probe{observe_claim(*object),
-                    text_field(*object, {"metadata", "annotations", plan::probe_annotation}),
+  plan::Probe probe{observe_claim(*object), annotation_of(*object, plan::probe_annotation),
                     parse_time(text_field(*object, {"metadata", "deletionTimestamp"}))};
   if (!probe.claim.bound && !probe.claim.terminating && !probe.target.empty())
     probe.claim.refused = newest_refusal(events_about(api, probe.claim.uid), facts.now);
@@ -161,10 +157,8 @@ std::string log_claim_name(const api::Cluster& cluster, int ordinal) {
 StepResult<> remove_log_claim(ClusterApi& api, const plan::Facts& facts, int ordinal) {
   const std::string name = log_claim_name(facts.cluster, ordinal);
   const Object object = api.seen(resources::claims, name);
-  const bool goes =
-      object == nullptr || field(*object, {"metadata", "deletionTimestamp"}) != nullptr;
-  if (goes) return {};
-  const RemoveOptions only{text_field(*object, {"metadata", "uid"}), {}, {}};
+  if (object == nullptr || is_deleting(*object)) return {};
+  const RemoveOptions only{uid_of(*object), {}, {}};
   return end_of_removal(api.remove(resources::claims, name, only));
 }
 
@@ -180,7 +174,7 @@ StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts) {
     const Object object = api.seen(resources::claims, claim.name);
     // One that still goes with a cluster of this name that is gone was not to be kept.
     if (object == nullptr || claim.terminating || claim.of_former) continue;
-    if (text_field(*object, {"metadata", "uid"}) != claim.uid) return Obstacle::outdated();
+    if (uid_of(*object) != claim.uid) return Obstacle::outdated();
     if (!goes_on(all, mark_claim(api, facts.cluster, *object, plan::notes_of(facts, claim)))) break;
   }
   return all;

@@ -89,8 +89,7 @@ class ClientReconciler::ClientPass {
                          }};
     for (const Object& object : store.of_cluster(key_)) {
       auto client = api::decode_client(*object);  // the schema rejects malformed ones
-      if (client && field(*object, {"metadata", "deletionTimestamp"}) == nullptr)
-        clients.all.push_back(*std::move(client));
+      if (client && !is_deleting(*object)) clients.all.push_back(*std::move(client));
     }
     return clients;
   }
@@ -198,7 +197,7 @@ class ClientReconciler::ClientPass {
       if (!exposed && clusters.empty()) continue;
       const auto client = api::decode_client(*object);
       if (!client) continue;
-      const bool deleting = field(*object, {"metadata", "deletionTimestamp"}) != nullptr;
+      const bool deleting = is_deleting(*object);
       if (exposed && !deleting && record_.certificates.index.has_certificate(*client))
         clusters.insert(key_);
       std::erase_if(clusters, [this](const NamespacedName& key) {
@@ -244,8 +243,8 @@ class ClientReconciler::ClientPass {
   std::string revoke(ClusterApi& api, const api::Client& client, const Json& secret) {
     if (!is_usable_by(&secret, client)) return {};
     if (!cluster_ || plan::is_open_to(*cluster_, client.space)) return {};
-    const ApiResult<void> removed = api.remove(resources::client_secrets, client.secret,
-                                               {text_field(secret, {"metadata", "uid"})});
+    const ApiResult<void> removed =
+        api.remove(resources::client_secrets, client.secret, {uid_of(secret)});
     if (removed || removed.error().kind == ApiErrorKind::not_found) return {};
     failed_ = true;
     return "; Secret " + client.secret + " cannot be deleted: " + to_string(removed.error());
@@ -272,8 +271,7 @@ class ClientReconciler::ClientPass {
     if (*made) {
       Json& object = **made;
       // Of two clients that would adopt it, one fails.
-      if (present != nullptr)
-        only_as_seen(object, text_field(*present, {"metadata", "uid"}), version_of(*present));
+      if (present != nullptr) only_as_seen(object, uid_of(*present), version_of(*present));
       const ApiResult<Json> written = present == nullptr
                                           ? api.create(resources::client_secrets, object)
                                           : api.apply(resources::client_secrets, object);

@@ -18,8 +18,7 @@ StepResult<> ClusterCertificates::write(Json secret, const Object& present) {
     const auto made = ports_.children.create(resources::secrets, secret);
     return made ? StepResult<>() : tl::unexpected<Obstacle>(made.error());
   }
-  only_as_seen(secret, text_field(*present, {"metadata", "uid"}),
-               text_field(*present, {"metadata", "resourceVersion"}));
+  only_as_seen(secret, uid_of(*present), version_of(*present));
   return ports_.children.apply(resources::secrets, secret);
 }
 
@@ -116,7 +115,7 @@ StepResult<> ClusterCertificates::exchange(const plan::ExchangeAuthority& step) 
   const std::string name = secret_name(cluster_, SecretKind::authority);
   const Object present = ports_.api.seen(resources::secrets, name);
   // Another one than was decided on: the stage would not follow from it.
-  if (present == nullptr || text_field(*present, {"metadata", "resourceVersion"}) != step.version) {
+  if (present == nullptr || version_of(*present) != step.version) {
     return Obstacle::outdated();
   }
   const bool begins = step.to == plan::AuthorityStage::announced;
@@ -186,8 +185,8 @@ std::optional<plan::Authority> ClusterCertificates::authority() const {
       last != nullptr && ports_.authority.shown_with(last->pair.certificate) != signed_by_issuer;
   authority.certificate = checksum64(nodes->pair.certificate);
   authority.authorities = checksum64(nodes->authorities);
-  authority.uid = text_field(*secret, {"metadata", "uid"});
-  authority.version = text_field(*secret, {"metadata", "resourceVersion"});
+  authority.uid = uid_of(*secret);
+  authority.version = version_of(*secret);
   return authority;
 }
 

@@ -29,8 +29,8 @@ std::vector<Json> ClusterJobs::pods_of(const char* component) const {
 }
 
 std::string ClusterJobs::latest_warning(const Json& object) {
-  const ApiResult<ObjectList> events = api_.list(
-      resources::events, {{}, {}, "regarding.uid=" + text_field(object, {"metadata", "uid"})});
+  const ApiResult<ObjectList> events =
+      api_.list(resources::events, {{}, {}, "regarding.uid=" + uid_of(object)});
   return events ? newest_refusal(events->items, now()) : std::string();
 }
 
@@ -53,7 +53,7 @@ std::optional<plan::BackupJob> ClusterJobs::observe(const Json& job) {
     pods = std::move(listed->items);
   }
   // The pods of a former Job of this name may not be gone yet.
-  const std::string uid = text_field(job, {"metadata", "uid"});
+  const std::string uid = uid_of(job);
   if (uid.empty()) return std::nullopt;
   std::erase_if(pods, [&uid](const Json& pod) { return !is_controlled_by(pod, uid); });
   plan::BackupJob out = observe_backup_job(job, pods);

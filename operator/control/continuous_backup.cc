@@ -50,7 +50,7 @@ plan::ChangeLog ContinuousBackup::reconcile(ClusterJobs& jobs, const api::Cluste
   if (standby && !cluster.standby.role) return {};
   const bool wanted = backup && backup->changes && !cluster.spec.hibernated && !standby;
   if (cluster.spec.paused || !cluster.status.is("Initialized") || (!wanted && !present)) return {};
-  const std::string uid = present ? text_field(*present, {"metadata", "uid"}) : "";
+  const std::string uid = present ? uid_of(*present) : "";
   if (!wanted) {
     jobs.check("Deployment " + name, gone(jobs.api().remove(resources::deployments, name, {uid})));
     return {};

@@ -37,7 +37,7 @@ StepResult<> keep_object(ClusterApi& api, const api::Cluster& cluster, const Api
   Patch patch;
   patch.body["metadata"]["ownerReferences"] = owners_to_set(object, cluster);
   patch.body["metadata"]["labels"][plan::protected_label] = protects ? Json("true") : Json();
-  only_as_seen(patch.body, text_field(object, {"metadata", "uid"}), version_of(object));
+  only_as_seen(patch.body, uid_of(object), version_of(object));
   const ApiResult<Json> written = api.patch(resource, name, patch);
   if (written || written.error().kind == ApiErrorKind::not_found) return {};
   return Obstacle::of(resource, name, written.error());
@@ -54,7 +54,7 @@ StepResult<> label_service(ClusterApi& api, const api::Cluster& cluster) {
   if (labelled == protects) return {};
   Patch patch;
   patch.body["metadata"]["labels"][plan::protected_label] = protects ? Json("true") : Json();
-  only_as_seen(patch.body, text_field(*service, {"metadata", "uid"}), version_of(*service));
+  only_as_seen(patch.body, uid_of(*service), version_of(*service));
   const ApiResult<Json> written = api.patch(resources::services, name, patch);
   if (written || written.error().kind == ApiErrorKind::not_found) return {};
   return Obstacle::of(resources::services, name, written.error());
@@ -65,8 +65,7 @@ bool is_members_claim(const Json& claim, const api::Cluster& cluster) {
   const std::string name = text_field(claim, {"metadata", "name"});
   return (name.starts_with("data-") || name.starts_with("log-")) &&
          plan::ordinal_of(cluster, name.substr(name.find('-') + 1)).has_value() &&
-         field(claim, {"metadata", "deletionTimestamp"}) == nullptr &&
-         !is_owned_by_another(claim, cluster.uid);
+         !is_deleting(claim) && !is_owned_by_another(claim, cluster.uid);
 }
 
 // No cache has Certificates. CaIssuer writes the owners unless the cluster is paused.

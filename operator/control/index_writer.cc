@@ -18,7 +18,7 @@ std::string update_secret(ClusterApi& api, const Json& secret, Json changes) {
   const std::string name = text_field(secret, {"metadata", "name"});
   Patch patch;
   patch.body = std::move(changes);
-  only_as_seen(patch.body, text_field(secret, {"metadata", "uid"}), version_of(secret));
+  only_as_seen(patch.body, uid_of(secret), version_of(secret));
   const ApiResult<Json> written = api.patch(resources::secrets, name, patch);
   return written ? "" : "Secret " + name + " cannot be updated: " + to_string(written.error());
 }

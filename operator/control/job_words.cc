@@ -77,7 +77,7 @@ bool has_succeeded(const Json& pod) {
 }
 
 std::string wish_hash(const Json& object) {
-  return text_field(object, {"metadata", "annotations", plan::wish_annotation});
+  return annotation_of(object, plan::wish_annotation);
 }
 
 std::int64_t creation_time(const Json& object) {
@@ -86,8 +86,7 @@ std::int64_t creation_time(const Json& object) {
 
 const Json* pending_pod(const std::vector<Json>& pods) {
   const auto found = std::ranges::find_if(pods, [](const Json& pod) {
-    return text_field(pod, {"status", "phase"}) == "Pending" &&
-           field(pod, {"metadata", "deletionTimestamp"}) == nullptr;
+    return text_field(pod, {"status", "phase"}) == "Pending" && !is_deleting(pod);
   });
   return found == pods.end() ? nullptr : &*found;
 }
@@ -99,7 +98,7 @@ std::string waiting_reason(const Json& pod) {
 
 plan::BackupJob observe_backup_job(const Json& job, const std::vector<Json>& pods) {
   plan::BackupJob out;
-  out.uid = text_field(job, {"metadata", "uid"});
+  out.uid = uid_of(job);
   out.created_at = creation_time(job);
   const JobMessage message = newest_message(pods);
   out.report = message.text;

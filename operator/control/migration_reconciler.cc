@@ -27,8 +27,7 @@ plan::TakeoverClaims observe_migration_claims(const std::vector<Json>& objects) 
   for (const Json& claim : objects) {
     if (!text_field(claim, {"metadata", "name"}).starts_with("data-")) continue;
     out.exist = true;
-    const std::string mark =
-        text_field(claim, {"metadata", "annotations", plan::takeover_annotation});
+    const std::string mark = annotation_of(claim, plan::takeover_annotation);
     api::TakeoverRecord record = api::decode_takeover_record(parse_json(mark).value_or(Json()));
     if (plan::is_final(record.phase)) out.ended = std::move(record);
   }
@@ -42,8 +41,7 @@ bool has_ended(const Json& pod) {
 
 std::string lingering(const std::vector<Json>& pods, const std::string& job) {
   for (const Json& pod : pods) {
-    const bool deleting = field(pod, {"metadata", "deletionTimestamp"}) != nullptr;
-    if (has_ended(pod) || (!deleting && is_controlled_by(pod, job))) continue;
+    if (has_ended(pod) || (!is_deleting(pod) && is_controlled_by(pod, job))) continue;
     const std::string node = text_field(pod, {"spec", "nodeName"});
     return "Pod " + text_field(pod, {"metadata", "name"}) + (node.empty() ? "" : " on " + node);
   }
@@ -58,7 +56,7 @@ plan::TakeoverJob observe_import(const Json& job, const std::vector<Json>& pods)
   out.report = newest_message(pods).text;
   const Json* const failed = condition_that_holds(job, "Failed");
   out.suspended = is_true(job, {"spec", "suspend"});
-  out.over = !text_field(job, {"metadata", "annotations", plan::over_annotation}).empty();
+  out.over = !annotation_of(job, plan::over_annotation).empty();
   out.orphaned = !has_controller(job);
   // The Job's condition follows its pod a second later, and clients cannot write until then.
   if (condition_that_holds(job, "Complete") != nullptr ||
@@ -108,7 +106,7 @@ ApiResult<std::optional<MigrationReconciler::ImportJob>> MigrationReconciler::fi
   if (job == jobs->items.end()) return std::optional<ImportJob>();
   auto pods = ports_.api.list(resources::pods, {cluster.space, "job-name=" + name, {}}, stop);
   if (!pods) return tl::unexpected(pods.error());
-  const std::string uid = text_field(*job, {"metadata", "uid"});
+  const std::string uid = uid_of(*job);
   ImportJob seen{*job, {}, lingering(pods->items, uid)};
   // Ignore the pods of an earlier Job with the same name.
   std::erase_if(pods->items, [&uid](const Json& pod) { return !is_controlled_by(pod, uid); });
@@ -137,7 +135,7 @@ ApiResult<void> MigrationReconciler::mark_claims(const api::Cluster& cluster,
        ports_.caches.store(resources::claims).of_cluster({cluster.space, cluster.name})) {
     const plan::TakeoverClaims seen = observe_migration_claims(std::vector<Json>(1, *claim));
     if (!seen.exist || seen.ended) continue;
-    patch.body["metadata"]["uid"] = text_field(*claim, {"metadata", "uid"});
+    patch.body["metadata"]["uid"] = uid_of(*claim);
     const auto patched = ports_.api.patch(resources::claims, namespaced_name(*claim), patch, stop);
     if (!patched) marked = tl::unexpected(patched.error());
   }
@@ -230,7 +228,7 @@ ApiResult<void> MigrationReconciler::execute(TakeoverStep step, const api::Clust
       return made(ports_.api.create(resources::jobs, plan::takeover_job(cluster, defaults_), stop));
     case TakeoverStep::remove_job:
       return gone(ports_.api.remove(resources::jobs, {cluster.space, plan::takeover_name(cluster)},
-                                    {text_field(seen->job, {"metadata", "uid"})}, stop));
+                                    {uid_of(seen->job)}, stop));
     case TakeoverStep::run_job:
     case TakeoverStep::end_job:
       return set_running(seen->job, step == TakeoverStep::run_job, stop);
@@ -240,8 +238,7 @@ ApiResult<void> MigrationReconciler::execute(TakeoverStep step, const api::Clust
   Patch patch;
   patch.body["metadata"]["annotations"][plan::switch_annotation] = "yes";
   for (const Json& pod : seen->pods) {
-    const bool signalled =
-        !text_field(pod, {"metadata", "annotations", plan::switch_annotation}).empty();
+    const bool signalled = !annotation_of(pod, plan::switch_annotation).empty();
     if (signalled) continue;
     const ApiResult<Json> patched =
         ports_.api.patch(resources::pods, namespaced_name(pod), patch, stop);
@@ -257,8 +254,7 @@ ApiResult<void> MigrationReconciler::set_running(const Json& job, bool runs,
   Patch patch;
   patch.body["spec"]["suspend"] = !runs;
   if (!runs) patch.body["metadata"]["annotations"][plan::over_annotation] = "yes";
-  only_as_seen(patch.body, text_field(job, {"metadata", "uid"}),
-               text_field(job, {"metadata", "resourceVersion"}));
+  only_as_seen(patch.body, uid_of(job), version_of(job));
   const ApiResult<Json> done = ports_.api.patch(resources::jobs, namespaced_name(job), patch, stop);
   const bool changed = !done && done.error().kind == ApiErrorKind::conflict;
   if (done || changed) return {};  // the next reconcile sees the change

@@ -128,8 +128,8 @@ const Json* condition_that_holds(const Json& object, const char* type) {
 
 plan::Workload observe_workload(const Json& stateful_set) {
   plan::Workload out;
-  out.uid = text_field(stateful_set, {"metadata", "uid"});
-  out.version = text_field(stateful_set, {"metadata", "resourceVersion"});
+  out.uid = uid_of(stateful_set);
+  out.version = version_of(stateful_set);
   const std::int64_t replicas = number_field(stateful_set, {"spec", "replicas"}).value_or(1);
   out.replicas = static_cast<int>(std::clamp<std::int64_t>(replicas, 0, INT32_MAX));
   out.update_revision = text_field(stateful_set, {"status", "updateRevision"});
@@ -141,17 +141,17 @@ plan::Workload observe_workload(const Json& stateful_set) {
     out.storage_class = text_field(claims.front(), {"spec", "storageClassName"});
     out.volume_size = request_of(claims.front());
   }
-  out.asked_size = text_field(stateful_set, {"metadata", "annotations", plan::size_annotation});
+  out.asked_size = annotation_of(stateful_set, plan::size_annotation);
   out.created = created_at(stateful_set);
-  out.written_by = text_field(stateful_set, {"metadata", "annotations", plan::operator_annotation});
+  out.written_by = annotation_of(stateful_set, plan::operator_annotation);
   return out;
 }
 
 plan::Pod observe_pod(const Json& pod) {
   plan::Pod out;
   out.name = text_field(pod, {"metadata", "name"});
-  out.uid = text_field(pod, {"metadata", "uid"});
-  out.version = text_field(pod, {"metadata", "resourceVersion"});
+  out.uid = uid_of(pod);
+  out.version = version_of(pod);
   out.terminating = !text_field(pod, {"metadata", "deletionTimestamp"}).empty();
   out.revision = text_field(pod, {"metadata", "labels", "controller-revision-hash"});
   out.host = text_field(pod, {"spec", "nodeName"});
@@ -168,29 +168,27 @@ plan::Pod observe_pod(const Json& pod) {
 plan::Claim observe_claim(const Json& claim) {
   plan::Claim out;
   out.name = text_field(claim, {"metadata", "name"});
-  out.uid = text_field(claim, {"metadata", "uid"});
-  out.version = text_field(claim, {"metadata", "resourceVersion"});
+  out.uid = uid_of(claim);
+  out.version = version_of(claim);
   out.terminating = !text_field(claim, {"metadata", "deletionTimestamp"}).empty();
   out.bound = !text_field(claim, {"spec", "volumeName"}).empty();
   out.blank = is_blank_claim(claim);
   out.created = created_at(claim);
   out.request = request_of(claim);
-  const auto asked =
-      api::parse_quantity(text_field(claim, {"metadata", "annotations", plan::size_annotation}));
+  const auto asked = api::parse_quantity(annotation_of(claim, plan::size_annotation));
   out.own_request = asked && asked == api::parse_quantity(out.request);
   // Kubernetes fills the status a moment after it binds a claim to a volume of the requested size.
   const std::string measured = text_field(claim, {"status", "capacity", "storage"});
   out.measured = !measured.empty();
   if (out.bound) out.capacity = out.measured ? measured : out.request;
   out.storage_class = text_field(claim, {"spec", "storageClassName"});
-  out.restore = text_field(claim, {"metadata", "annotations", plan::restore_annotation});
-  out.origin = text_field(claim, {"metadata", "annotations", plan::origin_annotation});
-  out.layout = text_field(claim, {"metadata", "annotations", plan::layout_annotation});
-  out.recovery = text_field(claim, {"metadata", "annotations", plan::recovery_annotation});
-  out.default_compaction =
-      text_field(claim, {"metadata", "annotations", plan::compaction_annotation});
+  out.restore = annotation_of(claim, plan::restore_annotation);
+  out.origin = annotation_of(claim, plan::origin_annotation);
+  out.layout = annotation_of(claim, plan::layout_annotation);
+  out.recovery = annotation_of(claim, plan::recovery_annotation);
+  out.default_compaction = annotation_of(claim, plan::compaction_annotation);
   for (const char* const annotation : {plan::host_annotation, plan::selected_node_annotation}) {
-    if (out.host.empty()) out.host = text_field(claim, {"metadata", "annotations", annotation});
+    if (out.host.empty()) out.host = annotation_of(claim, annotation);
   }
   return out;
 }
@@ -259,8 +257,7 @@ bool has_controller(const Json& object) {
 bool is_orphan(const Json& object) {
   const std::string manager =
       text_field(object, {"metadata", "labels", "app.kubernetes.io/managed-by"});
-  return manager == "aspen-operator" && !has_controller(object) &&
-         field(object, {"metadata", "deletionTimestamp"}) == nullptr;
+  return manager == "aspen-operator" && !has_controller(object) && !is_deleting(object);
 }
 
 bool is_owned_by(const Json& object, const std::string& uid) {

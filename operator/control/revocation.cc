@@ -43,7 +43,7 @@ bool accepts_revoked(const ClusterApi& api, const api::Cluster* cluster) {
 bool members_started_with(const ClusterApi& api, const std::string& mark) {
   auto members = api.all_seen(resources::pods) | std::views::filter(is_member);
   return !members.empty() && std::ranges::all_of(members, [&mark](const Object& pod) {
-    return text_field(*pod, {"metadata", "annotations", plan::revocations_annotation}) == mark;
+    return annotation_of(*pod, plan::revocations_annotation) == mark;
   });
 }
 
@@ -67,7 +67,7 @@ ApiResult<void> set_revocation_finalizers(ClusterApi& api, const Json& client,
     names.emplace_back(space).append(finalizer_domain).append(name);
   Patch patch;
   patch.body["metadata"]["finalizers"] = std::move(names);
-  only_as_seen(patch.body, text_field(client, {"metadata", "uid"}), version_of(client));
+  only_as_seen(patch.body, uid_of(client), version_of(client));
   const ApiResult<Json> patched =
       api.patch(resources::aspen_clients, text_field(client, {"metadata", "name"}), patch);
   if (patched || patched.error().kind == ApiErrorKind::not_found) return {};

@@ -110,7 +110,7 @@ std::optional<SecretContent> read_secret(const Json& secret) {
   content.authorities = data_of(secret, "ca.crt");
   content.pair.certificate = data_of(secret, "tls.crt");
   content.pair.key = data_of(secret, "tls.key");
-  content.index = text_field(secret, {"metadata", "annotations", certificate_index_annotation});
+  content.index = annotation_of(secret, certificate_index_annotation);
   if (content.index.empty()) content.index = data_of(secret, certificate_index_key);
   if (content.authorities.empty() || content.pair.certificate.empty()) return std::nullopt;
   if (content.pair.key.empty()) return std::nullopt;
@@ -126,7 +126,7 @@ plan::CertificateIndex read_index(const SecretContent& ca, const Json* crl) {
 
 AuthorityExchange read_exchange(const Json& secret) {
   AuthorityExchange exchange;
-  exchange.granted = text_field(secret, {"metadata", "annotations", api::renew_ca_annotation});
+  exchange.granted = annotation_of(secret, api::renew_ca_annotation);
   const std::string previous = data_of(secret, "previous.crt");
   if (previous.empty()) return exchange;
   const bool replaced = data_of(secret, "tls.crt") != previous;
@@ -271,8 +271,7 @@ std::optional<Json> SecretMaker::make_crl(const std::optional<SecretContent>& ca
   const std::string old = present == nullptr ? "" : data_of(*present, plan::crl_key);
   // Both copies of the index may be lost. Members keep their list while they get no other.
   if (!ca && old.empty() && revoked.empty()) return std::nullopt;
-  if (present != nullptr &&
-      text_field(*present, {"metadata", "annotations", annotation}) == checksum_of(old))
+  if (present != nullptr && annotation_of(*present, annotation) == checksum_of(old))
     return std::nullopt;
   const std::string list = authority_.revoke(revoked, now_);
   return Json{{"metadata", {{"annotations", {{annotation, checksum_of(list)}}}}},

@@ -90,7 +90,7 @@ class StandbyReconciler::StandbyPass {
       const ApiResult<Json> applied = jobs_.api().apply(resources::deployments, object);
       if (!jobs_.check("Deployment " + name, applied)) apply_error_ = to_string(applied.error());
     } else if (present) {
-      const std::string uid = text_field(*present, {"metadata", "uid"});
+      const std::string uid = uid_of(*present);
       jobs_.check("Deployment " + name,
                   gone(jobs_.api().remove(resources::deployments, name, {uid})));
     }

@@ -40,8 +40,7 @@ StepResult<> StepTaker::check_volumes(const plan::Step& step) {
       return Obstacle::failed("PersistentVolumeClaim " + name + ": " + to_string(claim.error()));
     }
     // One that was seen as gone is no news.
-    const bool leaves = gone ? facts_.claims.contains(ordinal)
-                             : field(*claim, {"metadata", "deletionTimestamp"}) != nullptr;
+    const bool leaves = gone ? facts_.claims.contains(ordinal) : is_deleting(*claim);
     outdated = outdated || leaves;
   }
   return outdated ? StepResult<>(Obstacle::outdated()) : StepResult<>();
@@ -196,8 +195,7 @@ StepResult<> StepTaker::remove_log_of(const plan::DeleteClaim& step) {
   if (!data && data.error().kind != ApiErrorKind::not_found) {
     return Obstacle::of(resources::claims, step.name, data.error());
   }
-  const bool same = data && text_field(*data, {"metadata", "uid"}) == step.uid &&
-                    text_field(*data, {"metadata", "resourceVersion"}) == step.version;
+  const bool same = data && uid_of(*data) == step.uid && version_of(*data) == step.version;
   return same ? remove_log_claim(ports_.api, facts_, *ordinal) : Obstacle::outdated();
 }
 

@@ -48,8 +48,7 @@ class VolumeJobPass {
       return;
     }
     if (!jobs_.check("restore", claim)) return;
-    const std::string state =
-        text_field(*claim, {"metadata", "annotations", plan::restore_annotation});
+    const std::string state = annotation_of(*claim, plan::restore_annotation);
     if (state.starts_with(plan::restore_done)) return delete_job(job);
     const bool leaves =
         observe_claim(*claim).terminating || is_owned_by_another(*claim, cluster_.uid);
@@ -82,8 +81,7 @@ class VolumeJobPass {
     const std::string name = plan::recovery_claim_name(cluster_);
     const ApiResult<Json> claim = api_.get(resources::claims, name);
     if (!jobs_.check("recovery", claim)) return;
-    const std::string state =
-        text_field(*claim, {"metadata", "annotations", plan::recovery_annotation});
+    const std::string state = annotation_of(*claim, plan::recovery_annotation);
     if (plan::is_recovered(cluster_, state)) return;
     run_job({"recovery", name, plan::recovery_annotation, state,
              plan::recovery_job(cluster_, defaults_)});
@@ -94,8 +92,7 @@ class VolumeJobPass {
   void delete_job(const std::string& name) {
     const Object job = api_.seen(resources::jobs, name);
     if (job == nullptr || controller_of(*job).starts_with(api::backup_kind)) return;
-    jobs_.check("Job " + name,
-                gone(api_.remove(resources::jobs, name, {text_field(*job, {"metadata", "uid"})})));
+    jobs_.check("Job " + name, gone(api_.remove(resources::jobs, name, {uid_of(*job)})));
   }
 
   void mark_claim(const VolumeJob& work, const std::string& state, const std::string& origin = {}) {
@@ -129,8 +126,7 @@ class VolumeJobPass {
         succeeded ? plan::restore_done + (": " + seen->report) : "failed: " + why;
     // What a Job has written stays on the volume, even if the specification has changed since.
     const bool reportable = succeeded || (!outdated && !(runs && why.empty()));
-    const std::string origin =
-        succeeded ? text_field(*job, {"metadata", "annotations", plan::origin_annotation}) : "";
+    const std::string origin = succeeded ? annotation_of(*job, plan::origin_annotation) : "";
     if (reportable && after != work.state) return mark_claim(work, after, origin);
     // The failure is recorded. The next Job may have a corrected spec, or find what was missing.
     if (!runs || outdated)

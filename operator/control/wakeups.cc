@@ -14,9 +14,9 @@ std::optional<std::int64_t> generation_of(const Json& object) {
 // What the ClientReconciler depends on. It calls the members, so it skips the rest of the status.
 Json client_inputs(const Json& cluster) {
   const Json* const enforced = condition_of(cluster, plan::auth_condition);
-  return {text_field(cluster, {"metadata", "uid"}),
+  return {uid_of(cluster),
           generation_of(cluster).value_or(0),
-          text_field(cluster, {"metadata", "annotations", api::paused_annotation}),
+          annotation_of(cluster, api::paused_annotation),
           text_field(cluster, {"status", "clusterId"}),
           text_field(cluster, {"status", "standby", "role"}),
           condition_that_holds(cluster, "Available") != nullptr,

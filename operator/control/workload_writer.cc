@@ -50,10 +50,6 @@ StepResult<> check_update(ClusterApi& api, const std::string& name) {
   return tried ? StepResult<>() : Obstacle::of(resources::stateful_sets, name, tried.error());
 }
 
-bool is_ending(const Json& object) {
-  return field(object, {"metadata", "deletionTimestamp"}) != nullptr;
-}
-
 // The pods that a StatefulSet of this cluster takes over if nobody controls them.
 Selection selection_of_pods(const api::Cluster& cluster) {
   Selection selection;
@@ -163,8 +159,7 @@ bool WorkloadWriter::keep_design() {
   const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
   std::optional<plan::PodDesign> last = remembered_;
   if (live != nullptr && facts_.workload)
-    last =
-        plan::parse_design(text_field(*live, {"metadata", "annotations", plan::design_annotation}));
+    last = plan::parse_design(annotation_of(*live, plan::design_annotation));
   if (!last || *last == design_) return false;
   design_ = *std::move(last);
   design_refused_ = true;
@@ -222,7 +217,7 @@ StepResult<> WorkloadWriter::write_stateful_set(int replicas) {
     return made ? Obstacle::outdated() : made;
   }
   const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
-  if (live == nullptr || is_ending(*live)) return {};
+  if (live == nullptr || is_deleting(*live)) return {};
   plan::Child workload = plan::workload_of(facts_.cluster, design_, extent(replicas));
   keep_storage_classes(*live, workload.object);
   only_as_seen(workload.object, facts_.workload->uid, facts_.workload->version);
@@ -286,8 +281,8 @@ StepResult<> WorkloadWriter::scale(const plan::SetReplicas& step) {
     const auto made = ports_.children.create(
         resources::stateful_sets, plan::bare_workload_of(cluster, design_, extent(present)).object);
     if (!made) return tl::unexpected<Obstacle>(made.error());
-    uid = text_field(*made, {"metadata", "uid"});
-    version = text_field(*made, {"metadata", "resourceVersion"});
+    uid = uid_of(*made);
+    version = version_of(*made);
   }
   plan::Child workload = plan::workload_of(cluster, design_, extent(step.replicas));
   const Object live = ports_.api.seen(resources::stateful_sets, cluster.name);

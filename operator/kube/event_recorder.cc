@@ -34,11 +34,8 @@ void evict_oldest(Map& map, Used used) {
 }  // namespace
 
 ObjectReference ObjectReference::of(const Json& object) {
-  return {text_field(object, {"apiVersion"}),
-          text_field(object, {"kind"}),
-          {text_field(object, {"metadata", "namespace"}), text_field(object, {"metadata", "name"})},
-          text_field(object, {"metadata", "uid"}),
-          text_field(object, {"metadata", "resourceVersion"})};
+  return {text_field(object, {"apiVersion"}), text_field(object, {"kind"}), namespaced_name(object),
+          uid_of(object), version_of(object)};
 }
 
 EventRecorder::EventRecorder(const Ports& ports, std::string instance)

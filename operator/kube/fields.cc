@@ -10,6 +10,18 @@ std::string version_of(const Json& object) {
   return text_field(object, {"metadata", "resourceVersion"});
 }
 
+std::string uid_of(const Json& object) {
+  return text_field(object, {"metadata", "uid"});
+}
+
+std::string annotation_of(const Json& object, std::string_view name) {
+  return text_field(object, {"metadata", "annotations", name});
+}
+
+bool is_deleting(const Json& object) {
+  return field(object, {"metadata", "deletionTimestamp"}) != nullptr;
+}
+
 std::optional<std::int64_t> number_field(const Json& object, Path path) {
   const Json* found = field(object, path);
   if (found == nullptr || !found->is_number_integer()) return std::nullopt;

@@ -21,6 +21,10 @@ using Json = nlohmann::json;
 
 // That of an object of Kubernetes; empty if it has none.
 [[nodiscard]] std::string version_of(const Json& object);
+[[nodiscard]] std::string uid_of(const Json& object);
+[[nodiscard]] std::string annotation_of(const Json& object, std::string_view name);
+// Whether it has a deletionTimestamp.
+[[nodiscard]] bool is_deleting(const Json& object);
 [[nodiscard]] NamespacedName namespaced_name(const Json& object);
 [[nodiscard]] std::optional<std::int64_t> number_field(const Json& object, Path path);
 [[nodiscard]] bool is_true(const Json& object, Path path);

@@ -169,7 +169,7 @@ bool Informer::take(Session& session, std::string_view line) {
 }
 
 void Informer::take_event(Session& session, std::string_view type, Json object) {
-  const std::string version = text_field(object, {"metadata", "resourceVersion"});
+  const std::string version = version_of(object);
   std::optional<Change> change;
   if (type == "ADDED" || type == "MODIFIED") {
     change = store_.put(selection_.space, std::move(object));

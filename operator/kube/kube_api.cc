@@ -245,7 +245,7 @@ ApiResult<ListOf<Item>> KubeApi::list_once(const ApiResource& resource, const Se
         add_item(resource, std::move(item), list);
       }
     }
-    list.resource_version = text_field(*page, {"metadata", "resourceVersion"});
+    list.resource_version = version_of(*page);
   }
   if (list.resource_version.empty()) {
     return tl::unexpected(unexpected("a list has no resource version"));

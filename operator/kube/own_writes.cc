@@ -7,13 +7,6 @@
 #include "operator/kube/fields.h"
 
 namespace aspen::kube {
-namespace {
-
-NamespacedName place_of(const Json& object) {
-  return {text_field(object, {"metadata", "namespace"}), text_field(object, {"metadata", "name"})};
-}
-
-}  // namespace
 
 void OwnWrites::add(Write write) {
   // A newer write of the same object says all that the older one said.
@@ -24,22 +17,21 @@ void OwnWrites::add(Write write) {
 }
 
 void OwnWrites::wrote(const Store& store, const Json& object, Instant now) {
-  const std::string version = text_field(object, {"metadata", "resourceVersion"});
+  const std::string version = version_of(object);
   if (!parse_resource_version(version)) return;
-  add(Write{&store, place_of(object), version, {}, now});
+  add(Write{&store, namespaced_name(object), version, {}, now});
 }
 
 void OwnWrites::removed(const Store& store, const Json& object, Instant now) {
-  const std::string uid = text_field(object, {"metadata", "uid"});
+  const std::string uid = uid_of(object);
   if (uid.empty()) return;
-  add(Write{&store, place_of(object), {}, uid, now});
+  add(Write{&store, namespaced_name(object), {}, uid, now});
 }
 
 bool OwnWrites::is_shown(const Write& write) {
   if (!write.version.empty()) return write.store->has_reached(write.object.space, write.version);
   const Object object = write.store->find(write.object);
-  return !object || text_field(*object, {"metadata", "uid"}) != write.uid ||
-         field(*object, {"metadata", "deletionTimestamp"}) != nullptr;
+  return !object || uid_of(*object) != write.uid || is_deleting(*object);
 }
 
 bool OwnWrites::shown(Instant now) {
