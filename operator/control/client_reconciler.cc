@@ -9,6 +9,7 @@
 
 #include "node/base/assert.h"
 #include "operator/control/cluster_api.h"
+#include "operator/control/cluster_jobs.h"
 #include "operator/control/observe.h"
 #include "operator/control/revocation.h"
 #include "operator/control/secrets.h"
@@ -344,12 +345,9 @@ class ClientReconciler::ClientPass {
   void write_status(ClusterApi& api, const api::Client& client, api::Client::Status status) {
     status.message.resize(std::min<std::size_t>(status.message.size(), 1024));
     if (status == client.status || stop_.stop_requested()) return;
-    Patch patch;
-    patch.subresource = "status";
-    patch.body = {{"status", api::encode(status)}};
-    const ApiResult<Json> patched = api.patch(resources::aspen_clients, client.name, patch);
-    if (patched || patched.error().kind == ApiErrorKind::not_found) return;
-    note_failure(client, patched.error());
+    const auto patched =
+        patch_status(api, resources::aspen_clients, client.name, api::encode(status));
+    if (!patched) note_failure(client, patched.error());
   }
 
   void note_failure(const api::Client& client, const ApiError& error) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "operator/control/claims.h"
 #include "operator/control/job_words.h"
 #include "operator/control/observe.h"
 
@@ -29,9 +30,7 @@ std::vector<Json> ClusterJobs::pods_of(const char* component) const {
 }
 
 std::string ClusterJobs::latest_warning(const Json& object) {
-  const ApiResult<ObjectList> events =
-      api_.list(resources::events, {{}, {}, "regarding.uid=" + uid_of(object)});
-  return events ? newest_refusal(events->items, now()) : std::string();
+  return newest_refusal(events_about(api_, uid_of(object)), now());
 }
 
 std::string ClusterJobs::start_obstacle(const Json& owner, const std::vector<Json>& pods) {

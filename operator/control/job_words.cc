@@ -81,7 +81,7 @@ std::string wish_hash(const Json& object) {
 }
 
 std::int64_t creation_time(const Json& object) {
-  return parse_time(text_field(object, {"metadata", "creationTimestamp"})).value_or(0);
+  return created_at(object).value_or(0);
 }
 
 const Json* pending_pod(const std::vector<Json>& pods) {

@@ -9,6 +9,7 @@
 #include "operator/control/secrets.h"
 #include "operator/plan/network_policy.h"
 #include "operator/plan/pod_design.h"
+#include "operator/plan/pods.h"
 #include "operator/plan/volume_change.h"
 #include "operator/plan/workload.h"
 
@@ -48,18 +49,6 @@ StepResult<> check_update(ClusterApi& api, const std::string& name) {
   nothing.body = Json::object();
   const ApiResult<Json> tried = api.patch(resources::stateful_sets, name, nothing);
   return tried ? StepResult<>() : Obstacle::of(resources::stateful_sets, name, tried.error());
-}
-
-// The pods that a StatefulSet of this cluster takes over if nobody controls them.
-Selection selection_of_pods(const api::Cluster& cluster) {
-  Selection selection;
-  const Json labels = plan::selector_labels(cluster);
-  for (const auto& [name, value] : labels.items()) {
-    if (!selection.label_selector.empty()) selection.label_selector += ',';
-    selection.label_selector += name + "=" + value.get<std::string>();
-  }
-  ASPEN_ASSERT(!selection.label_selector.empty());
-  return selection;
 }
 
 // Claim templates are immutable, and a restore may have mapped their storage class to another one.
@@ -173,8 +162,9 @@ bool WorkloadWriter::keep_design() {
 // have a controller end.
 StepResult<> WorkloadWriter::find_released_pods() {
   if (facts_.workload) return {};
+  // The pods that a StatefulSet of this cluster takes over if nobody controls them.
   const ApiResult<ObjectList> pods =
-      ports_.api.list(resources::pods, selection_of_pods(facts_.cluster));
+      ports_.api.list(resources::pods, {{}, plan::member_selector(facts_.cluster), {}});
   if (!pods) return Obstacle::failed("Pods cannot be listed: " + to_string(pods.error()));
   facts_.pods.clear();
   for (const Json& object : pods->items) {

@@ -353,6 +353,15 @@ Json selector_labels(const api::Cluster& cluster) {
           {"app.kubernetes.io/component", "node"}};
 }
 
+std::string member_selector(const api::Cluster& cluster) {
+  const Json labels = selector_labels(cluster);
+  std::string text;
+  for (const auto& [label, value] : labels.items())
+    text += (text.empty() ? "" : ",") + label + "=" + value.get<std::string>();
+  ASPEN_ASSERT(!text.empty());
+  return text;
+}
+
 Json labels_of(const api::Cluster& cluster) {
   Json labels = selector_labels(cluster);
   labels["app.kubernetes.io/part-of"] = "aspen";

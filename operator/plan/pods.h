@@ -57,6 +57,8 @@ struct PodDesign {
 
 // Labels that select a cluster's pods: they never change.
 [[nodiscard]] api::Json selector_labels(const api::Cluster& cluster);
+// The same labels as the text of a label selector.
+[[nodiscard]] std::string member_selector(const api::Cluster& cluster);
 // Those of all objects of a cluster.
 [[nodiscard]] api::Json labels_of(const api::Cluster& cluster);
 

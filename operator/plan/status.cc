@@ -460,11 +460,7 @@ api::Status status_of(const View& view, const Decision& decision) {
   ASPEN_ASSERT(ready <= replicas);
   status.ready_members = std::to_string(ready) + "/" + std::to_string(replicas);
   status.replicas = static_cast<int>(view.facts().pods.size());
-  const api::Json labels = selector_labels(cluster);
-  for (const auto& [label, value] : labels.items()) {
-    status.selector +=
-        (status.selector.empty() ? "" : ",") + label + "=" + value.get<std::string>();
-  }
+  status.selector = member_selector(cluster);
   if (const api::NodeReport* const leader = view.leader()) {
     const api::ReportedMember* const member = view.find(leader->node_id);
     status.leader = member == nullptr ? leader->name : member->name;
