@@ -379,10 +379,8 @@ Json encode(const MemberStatus& member) {
 }  // namespace
 
 const Condition* Status::condition(std::string_view type) const noexcept {
-  for (const Condition& each : conditions) {
-    if (each.type == type) return &each;
-  }
-  return nullptr;
+  const auto found = std::ranges::find(conditions, type, &Condition::type);
+  return found == conditions.end() ? nullptr : &*found;
 }
 
 bool Status::is(std::string_view type) const noexcept {

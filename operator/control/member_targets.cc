@@ -18,7 +18,7 @@ std::vector<std::string> endpoints_by_health(const api::Cluster& cluster) {
   const int members =
       std::max(cluster.spec.replicas, static_cast<int>(cluster.status.members.size()));
   for (int ordinal = 0; ordinal < members; ++ordinal) {
-    const std::string name = cluster.name + "-" + std::to_string(ordinal);
+    const std::string name = plan::pod_name(cluster, ordinal);
     const auto member = std::ranges::find(cluster.status.members, name, &api::MemberStatus::name);
     const bool ready = member != cluster.status.members.end() && member->ready;
     ranked.emplace((ready ? 0 : 2) + (name == cluster.status.leader ? 0 : 1),

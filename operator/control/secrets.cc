@@ -6,6 +6,7 @@
 #include "node/base/base64.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
+#include "node/base/text.h"
 #include "node/base/written_text.h"
 #include "operator/control/kube.h"
 #include "operator/plan/access.h"
@@ -71,11 +72,8 @@ std::string bundle_of(std::string first, const std::string& second) {
 // As every client reads it, however it was pasted: some skip a block behind a byte order mark or
 // on the line of another one's end.
 std::string for_clients(const std::string& bundle) {
-  constexpr std::string_view joined = "----------BEGIN";
   std::string text = decode_written_text(bundle).value_or(bundle);
-  for (std::size_t at = text.find(joined); at != std::string::npos; at = text.find(joined, at)) {
-    text.insert(at + 5, "\n");
-  }
+  replace_all(text, "----------BEGIN", "-----\n-----BEGIN");
   return text;
 }
 
@@ -84,12 +82,6 @@ std::string without(std::string bundle, const std::string& certificate) {
   const std::size_t at = bundle.find(certificate);
   if (at != std::string::npos) bundle.erase(at, certificate.size());
   return bundle;
-}
-
-bool same_names(std::vector<std::string> left, std::vector<std::string> right) {
-  std::ranges::sort(left);
-  std::ranges::sort(right);
-  return left == right;
 }
 
 // That wish for another authority is answered by this one.
@@ -155,8 +147,8 @@ bool SecretMaker::good(const SecretContent& content, const CertificateRequest& w
   // What ends with its authority cannot be renewed beyond it.
   const bool last = facts->not_after >= issuer->not_after && facts->not_after > now_;
   if (!fresh(*facts) && !last) return false;
-  const bool named = same_names(facts->dns_names, wanted.dns_names) &&
-                     same_names(facts->ip_addresses, wanted.ip_addresses) &&
+  const bool named = std::ranges::is_permutation(facts->dns_names, wanted.dns_names) &&
+                     std::ranges::is_permutation(facts->ip_addresses, wanted.ip_addresses) &&
                      facts->common_name == wanted.common_name && facts->usage == wanted.usage;
   return named && content.authorities == for_clients(ca.authorities) &&
          authority_.fits(content.pair.certificate, content.pair.key, ca.pair.certificate);

@@ -25,10 +25,8 @@ constexpr std::size_t name_bytes_max = 236;
 template <class Map, class Used>
 void evict_oldest(Map& map, Used used) {
   if (map.size() < limits::event_series_max) return;
-  const auto oldest = std::min_element(
-      map.begin(), map.end(),
-      [&used](const auto& a, const auto& b) { return used(a.second) < used(b.second); });
-  map.erase(oldest);
+  map.erase(
+      std::ranges::min_element(map, {}, [&used](const auto& entry) { return used(entry.second); }));
 }
 
 }  // namespace

@@ -261,8 +261,8 @@ ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed) {
 
 bool is_open_to(const api::Cluster& cluster, const std::string& space) {
   const auto& open = cluster.spec.client_namespaces;
-  return space == cluster.space || std::ranges::find(open, space) != open.end() ||
-         std::ranges::find(open, "*") != open.end();
+  return space == cluster.space || std::ranges::contains(open, space) ||
+         std::ranges::contains(open, "*");
 }
 
 bool manages_access(const api::Cluster& cluster) {

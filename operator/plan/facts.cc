@@ -48,7 +48,7 @@ std::string client_address(const api::Cluster& cluster, int ordinal) {
 
 std::optional<int> ordinal_of(const api::Cluster& cluster, const std::string& name) {
   const std::string front = cluster.name + "-";
-  if (name.size() <= front.size() || name.compare(0, front.size(), front) != 0) return std::nullopt;
+  if (!name.starts_with(front)) return std::nullopt;
   const int ordinal = parse_number<int>(name.substr(front.size())).value_or(-1);
   // c-01 is no pod of c.
   if (ordinal < 0 || front + std::to_string(ordinal) != name) return std::nullopt;

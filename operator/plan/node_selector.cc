@@ -26,14 +26,12 @@ bool met(const Requirement& requirement, const Labels& labels) {
   ASPEN_ASSERT(!requirement.key.empty());
   const auto found = labels.find(requirement.key);
   const bool has = found != labels.end();
-  const auto listed = [&] {
-    return std::ranges::find(requirement.values, found->second) != requirement.values.end();
-  };
+  const bool listed = has && std::ranges::contains(requirement.values, found->second);
   switch (requirement.is) {
     case Requirement::Operator::in:
-      return has && listed();
+      return listed;
     case Requirement::Operator::not_in:
-      return !has || !listed();
+      return !listed;
     case Requirement::Operator::exists:
       return has;
     case Requirement::Operator::does_not_exist:
@@ -45,18 +43,10 @@ bool met(const Requirement& requirement, const Labels& labels) {
   ASPEN_UNREACHABLE();
 }
 
-// Of "topology.topolvm.io/node" the part "node", in small letters.
-std::string last_part(const std::string& key) {
-  std::string part = key.substr(key.rfind('/') + 1);
-  std::ranges::transform(part, part.begin(), [](char letter) {
-    return letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter + 32) : letter;
-  });
-  return part;
-}
-
 bool is_of_one_node(const Requirement& requirement) {
   if (requirement.is != Requirement::Operator::in) return false;
-  std::string part = last_part(requirement.key);
+  // Of "topology.topolvm.io/node", the part "node".
+  std::string part = lower_case(requirement.key.substr(requirement.key.rfind('/') + 1));
   for (const std::string_view end : {"name", "id", "-", "_"}) {
     if (part.ends_with(end)) part.erase(part.size() - end.size());
   }

@@ -4,15 +4,14 @@
 
 #include "node/base/assert.h"
 #include "node/base/snapshot_progress.h"
+#include "node/base/text.h"
 
 namespace aspen::plan {
 
 namespace {
 const api::ReportedPeer* peer_of(const api::NodeReport& leader, std::uint64_t node_id) {
-  for (const api::ReportedPeer& peer : leader.peers) {
-    if (peer.node_id == node_id) return &peer;
-  }
-  return nullptr;
+  const auto found = std::ranges::find(leader.peers, node_id, &api::ReportedPeer::node_id);
+  return found == leader.peers.end() ? nullptr : &*found;
 }
 
 template <class Map>
@@ -105,10 +104,8 @@ const api::ReportedMember* View::member_of(int ordinal) const {
 }
 
 const api::ReportedMember* View::find(std::uint64_t node_id) const {
-  for (const api::ReportedMember& member : members()) {
-    if (member.node_id == node_id) return &member;
-  }
-  return nullptr;
+  const auto found = std::ranges::find(members(), node_id, &api::ReportedMember::node_id);
+  return found == members().end() ? nullptr : &*found;
 }
 
 std::optional<int> View::ordinal(const api::ReportedMember& member) const {
@@ -207,8 +204,8 @@ int View::pods_needed() const {
   for (const auto& [at, report] : facts_.reports) {
     heard = heard || report.condition != api::NodeCondition::unreachable;
     // A learner that has just begun may know a configuration from long before its time.
-    told = told || std::ranges::find(report.members, report.node_id,
-                                     &api::ReportedMember::node_id) != report.members.end();
+    told = told ||
+           std::ranges::contains(report.members, report.node_id, &api::ReportedMember::node_id);
     for (const api::ReportedMember& member : report.members) {
       const auto of_member = ordinal(member);
       if ((member.voter || member.outgoing) && of_member) count(*of_member);
@@ -325,16 +322,10 @@ std::vector<int> View::founders() const {
   std::vector<int> ordinals;
   const api::Condition* const condition = cluster().status.condition("Initialized");
   if (condition == nullptr || condition->reason != init_sent) return ordinals;
-  const std::string& names = condition->message;
-  for (std::size_t at = 0; at < names.size();) {
-    const std::size_t end = std::min(names.find(' ', at), names.size());
-    if (const auto ordinal = ordinal_of(cluster(), names.substr(at, end - at))) {
-      ordinals.push_back(*ordinal);
-    }
-    ASPEN_ASSERT(end >= at);
-    at = end + 1;
+  for (const std::string_view name : split_at(condition->message, " ")) {
+    if (const auto ordinal = ordinal_of(cluster(), std::string(name))) ordinals.push_back(*ordinal);
   }
-  ASPEN_ASSERT(ordinals.size() <= names.size());
+  ASPEN_ASSERT(ordinals.size() <= condition->message.size());
   return ordinals;
 }
 

@@ -15,6 +15,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/base/text.h"
 #include "node/net/tls/openssl.h"
 #include "node/net/tls/pem.h"
 #include "operator/adapter/x509/crl.h"
@@ -63,16 +64,9 @@ bool valid_label(std::string_view label) {
 // A wildcard stands for the whole first label of at least three.
 bool valid_host(std::string_view name) {
   if (name.empty() || name.size() > host_bytes_max) return false;
-  std::size_t labels = 0;
   const bool wildcard = name.starts_with("*.");
   if (wildcard) name.remove_prefix(2);
-  for (;; ++labels) {
-    const std::size_t dot = name.find('.');
-    if (!valid_label(name.substr(0, dot))) return false;
-    if (dot == std::string_view::npos) break;
-    name.remove_prefix(dot + 1);
-  }
-  return !wildcard || labels >= 1;
+  return std::ranges::all_of(split_at(name, "."), valid_label) && (!wildcard || name.contains('.'));
 }
 
 // 4 or 16 bytes; empty if it is no address.
