@@ -28,11 +28,7 @@ std::set<std::uint64_t> ids_on_disks(const View& view, Whose whose) {
 }
 
 Decision stop(std::string trouble, std::string message) {
-  Decision decision;
-  decision.trouble = std::move(trouble);
-  decision.message = std::move(message);
-  decision.again_seconds = 30;
-  return decision;
+  return {.message = std::move(message), .trouble = std::move(trouble), .again_seconds = 30};
 }
 
 Decision conflict(const std::set<std::uint64_t>& ids) {
@@ -45,12 +41,7 @@ Decision conflict(const std::set<std::uint64_t>& ids) {
 }
 
 Decision waiting(std::string message) {
-  Decision decision;
-  decision.operation = "Bootstrap";
-  decision.stage = "WaitingForPods";
-  decision.message = std::move(message);
-  decision.again_seconds = 2;
-  return decision;
+  return under_way("Bootstrap", "WaitingForPods", "", std::move(message));
 }
 
 // What a pod that does not answer is waiting for; empty: its node answers.
@@ -149,9 +140,7 @@ Ruling choose_id(const View& view) {
     }
   }
   ASPEN_ASSERT(on_disks.size() <= 1);
-  Decision decision;
-  decision.operation = "Bootstrap";
-  decision.stage = "ChoosingClusterId";
+  Decision decision{.operation = "Bootstrap", .stage = "ChoosingClusterId"};
   decision.step =
       ChooseClusterId{on_disks.empty() ? view.facts().fresh_cluster_id : *on_disks.begin()};
   decision.message =
@@ -257,17 +246,9 @@ Ruling init(const View& view) {
 
 Ruling forbid(const View& view) {
   const Facts& facts = view.facts();
-  if (facts.cluster.deleting) {
-    Decision decision;
-    decision.message = "The cluster is being deleted";
-    return decision;
-  }
-  if (view.spec().paused) {
-    Decision decision;
-    decision.message = "Paused: the operator makes no changes";
-    decision.again_seconds = 60;
-    return decision;
-  }
+  if (facts.cluster.deleting) return Decision{.message = "The cluster is being deleted"};
+  if (view.spec().paused)
+    return Decision{.message = "Paused: the operator makes no changes", .again_seconds = 60};
   if (std::string why = unsupported_version(view.spec()); !why.empty())
     return stop("VersionUnsupported", std::move(why));
   if (std::string why = layout_conflict(facts); !why.empty())

@@ -70,9 +70,7 @@ Ruling regain_access(const View& view) {
   const auto denials = count_denials(view);
   if (view.leader() != nullptr || denials == 0 || !view.facts().workload) return std::nullopt;
   if (Ruling mend = unblock(view)) return mend;
-  Decision decision;
-  decision.trouble = "AccessDenied";
-  decision.again_seconds = 2;
+  Decision decision{.trouble = "AccessDenied", .again_seconds = 2};
   decision.message = "The members deny the operator access. ";
   if (view.spec().tls == api::TlsMode::disabled) {
     decision.message +=

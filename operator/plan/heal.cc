@@ -7,12 +7,10 @@
 namespace aspen::plan {
 
 Decision replacing(std::string subject, std::string stage, std::string message) {
-  Decision decision;
-  decision.operation = "Replace";
-  decision.stage = std::move(stage);
-  decision.subject = std::move(subject);
-  decision.message = std::move(message);
-  return decision;
+  return {.operation = "Replace",
+          .stage = std::move(stage),
+          .subject = std::move(subject),
+          .message = std::move(message)};
 }
 
 Ruling confirm(const View& view, const std::string& subject, const std::string& what) {
@@ -301,8 +299,7 @@ Ruling rebuild_unformed(const View& view) {
 }
 
 Ruling settle(const View& view) {
-  Decision decision;
-  decision.again_seconds = 2;
+  Decision decision{.again_seconds = 2};
   if (view.leader() == nullptr) {
     const auto& workload = view.facts().workload;
     const int needed = view.pods_needed();

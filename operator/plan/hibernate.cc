@@ -35,11 +35,7 @@ Ruling prepare(const View& view) {
 
 Ruling hibernate(const View& view) {
   if (!view.spec().hibernated) return std::nullopt;
-  if (view.asleep()) {
-    Decision decision;
-    decision.again_seconds = 60;
-    return decision;
-  }
+  if (view.asleep()) return Decision{.again_seconds = 60};
   const auto& workload = view.facts().workload;
   for (const auto& [ordinal, pod] : view.facts().pods) {
     // Its data would go with the pod: the volume is exchanged first, as ever.

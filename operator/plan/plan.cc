@@ -29,13 +29,8 @@ Ruling await_ready(const View& view) {
           : view.all_ready() || (since && view.facts().now - *since >= ready_wait_seconds);
   if (over) return std::nullopt;
   ASPEN_ASSERT(!operation->type.empty());
-  Decision decision;
-  decision.operation = operation->type == "Hibernate" ? "Resume" : operation->type;
-  decision.stage = "WaitingForReady";
-  decision.subject = members_subject;
-  decision.message = "Waiting for members to become ready";
-  decision.again_seconds = 2;
-  return decision;
+  return under_way(operation->type == "Hibernate" ? "Resume" : operation->type.c_str(),
+                   "WaitingForReady", members_subject, "Waiting for members to become ready");
 }
 
 using PlanRule = Ruling (*)(const View&);

@@ -73,12 +73,9 @@ Ruling finish_init(const View& view) {
                                           &api::ReportedMember::name);
     ASPEN_ASSERT(member != report.members.end());
     if (!untold(view.report(asked), *member)) continue;
-    Decision decision;
-    decision.operation = "Bootstrap";
-    decision.stage = "Initialising";
-    decision.message = "Resuming an interrupted cluster initialization";
+    Decision decision = under_way("Bootstrap", "Initialising", "",
+                                  "Resuming an interrupted cluster initialization");
     decision.step = InitCluster{id, {ordinals.begin(), ordinals.end()}};
-    decision.again_seconds = 2;
     return decision;
   }
   return std::nullopt;

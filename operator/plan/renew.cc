@@ -9,9 +9,7 @@ namespace aspen::plan {
 namespace {
 
 Decision renewing(std::string message) {
-  Decision decision;
-  decision.aside = std::move(message);
-  return decision;
+  return {.aside = std::move(message)};
 }
 
 // Asked for, or, as with other certificates, a third of its life is left: by far enough for its
@@ -55,10 +53,7 @@ Ruling await_authority(const View& view) {
   if (!issuance || !issuance->needed) return std::nullopt;
   ASPEN_ASSERT(view.spec().issuer.has_value());
   ASPEN_ASSERT(!issuance->why.empty());
-  Decision decision;
-  decision.operation = "Bootstrap";
-  decision.stage = "WaitingForCA";
-  decision.message = issuance->why;
+  Decision decision{.operation = "Bootstrap", .stage = "WaitingForCA", .message = issuance->why};
   if (issuance->lasting) decision.trouble = ca_not_issued;
   return decision;
 }

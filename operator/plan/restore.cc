@@ -13,9 +13,7 @@ Ruling await_restore(const View& view) {
   if (!view.spec().restore || begun || view.facts().workload) return std::nullopt;
   if (is_bootstrapped(view.facts())) return std::nullopt;
   ASPEN_ASSERT(view.spec().replicas >= 1);
-  Decision decision;
-  decision.operation = "Bootstrap";
-  decision.stage = "Restoring";
+  Decision decision{.operation = "Bootstrap", .stage = "Restoring"};
   decision.subject = restore_job_name(view.cluster());
   decision.message = "Restoring the backup with Job " + decision.subject;
   // What the volumes of a former cluster hold may be newer than any backup.

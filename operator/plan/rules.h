@@ -13,16 +13,16 @@
 namespace aspen::plan {
 
 struct Decision {
-  Step step;
+  Step step{};
   // What is under way, for the status; an empty type: nothing is.
-  std::string operation;
-  std::string stage;
-  std::string subject;
-  std::string message;  // for people: what happens or what is waited for
+  std::string operation{};
+  std::string stage{};
+  std::string subject{};
+  std::string message{};  // for people: what happens or what is waited for
   // Not empty: something is wrong that this operator cannot mend now. One word in CamelCase.
-  std::string trouble;
+  std::string trouble{};
   // What goes on beside a cluster at rest, which is ready all the same.
-  std::string aside;
+  std::string aside{};
   int again_seconds = 5;
   std::optional<int> planned{};  // the member whose volume is being replaced for the spec
 };

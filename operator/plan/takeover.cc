@@ -275,9 +275,7 @@ Ruling await_takeover(const View& view) {
   if (!pending && is_bootstrapped(view.facts())) return std::nullopt;
   ASPEN_ASSERT(cluster.status.cluster_id.empty());
   ASPEN_ASSERT(!cluster.name.empty());
-  Decision decision;
-  decision.operation = "Bootstrap";
-  decision.stage = "TakingOver";
+  Decision decision{.operation = "Bootstrap", .stage = "TakingOver"};
   decision.message = "Preparing the migration from etcd";
   // Its import deletes what the etcd does not have.
   if (!view.facts().claims.empty()) {

@@ -59,7 +59,8 @@ def passed(function, position, text=PLAN):
 
 
 def assigned(target, text=PLAN):
-    return names(re.findall(rf"{target} =\s([^;]*);", text))
+    # A designated initializer ends at the next designator.
+    return names(re.findall(rf"{target} =\s([^;]*?)(?:;|,\s+\.\w+ =)", text))
 
 
 def between(start, end, text):
