@@ -174,6 +174,7 @@ struct MemberStatus {
   std::string version;
   bool ready = false;
   std::string message;  // why it is not ready
+  [[nodiscard]] bool votes() const { return role == "Leader" || role == "Voter"; }
   friend bool operator==(const MemberStatus&, const MemberStatus&) = default;
 };
 

@@ -1,6 +1,7 @@
 // What a node of a cluster says of itself, as aspen.v1.Cluster's State and Metrics give it.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -25,7 +26,8 @@ enum class NodeCondition : std::uint8_t {
 struct LogPosition {
   std::uint64_t term = 0;
   std::uint64_t index = 0;
-  friend bool operator==(const LogPosition&, const LogPosition&) = default;
+  // By term, and then by index: the greater one is newer.
+  friend auto operator<=>(const LogPosition&, const LogPosition&) = default;
 };
 
 struct ReportedMember {

@@ -124,7 +124,7 @@ void PassMetrics::saw(const NamespacedName& cluster, const plan::Facts& facts,
   figures.ready = after.is("Ready") || after.is("Hibernated");
   for (const api::MemberStatus& member : after.members) {
     if (facts.cluster.spec.hibernated) break;
-    if (member.role == "Leader" || member.role == "Voter") ++figures.voters;
+    if (member.votes()) ++figures.voters;
     if (member.role == "Learner") ++figures.learners;
   }
   set_cluster(cluster, figures);

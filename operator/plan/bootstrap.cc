@@ -51,11 +51,9 @@ std::string silence(const View& view, int ordinal) {
   const std::string obstruction = view.obstruction(ordinal);
   if (!obstruction.empty()) return name + ": " + obstruction;
   if (pod == nullptr) return name + " does not exist yet";
-  const api::NodeReport* const report = view.report(ordinal);
-  if (report == nullptr || report->condition == api::NodeCondition::unreachable) {
-    return name + " is not responding yet";
-  }
-  return report->condition == api::NodeCondition::starting ? name + " is starting" : std::string();
+  if (!view.answers(ordinal)) return name + " is not responding yet";
+  const bool starting = view.report(ordinal)->condition == api::NodeCondition::starting;
+  return starting ? name + " is starting" : std::string();
 }
 
 Ruling create_pods(const View& view) {
@@ -312,8 +310,7 @@ Ruling bootstrap(const View& view) {
 Ruling unblock(const View& view) {
   for (const auto& [ordinal, pod] : view.facts().pods) {
     ASPEN_ASSERT(ordinal >= 0);
-    const api::NodeReport* const report = view.report(ordinal);
-    const bool silent = report == nullptr || report->condition == api::NodeCondition::unreachable;
+    const bool silent = !view.answers(ordinal);
     if (!view.outdated(pod) || pod.ready || pod.terminating || pod.waiting.empty() || !silent) {
       continue;
     }

@@ -129,7 +129,7 @@ bool may_evict_unready(const Facts& facts) {
   int unready = 0;
   bool joined = false;
   for (const api::MemberStatus& member : status.members) {
-    if (member.role == "Leader" || member.role == "Voter") margin += member.ready ? 1 : -1;
+    if (member.votes()) margin += member.ready ? 1 : -1;
     unready += member.ready ? 0 : 1;
     joined = joined || (!member.ready && member.role != "Pending");
   }

@@ -247,10 +247,8 @@ bool others_keep_data(const View& view, int ordinal) {
 Ruling lost_log(const View& view, int ordinal) {
   const Pod* const pod = view.pod(ordinal);
   const Claim* const claim = view.claim(ordinal);
-  const api::NodeReport* const report = view.report(ordinal);
   if (pod == nullptr || claim == nullptr || !pod->log_missing) return std::nullopt;
-  const bool answers = report != nullptr && report->condition != api::NodeCondition::unreachable;
-  if (answers || ordinal >= view.spec().replicas) return std::nullopt;
+  if (view.answers(ordinal) || ordinal >= view.spec().replicas) return std::nullopt;
   for (const api::ReportedMember* member : view.members_of(ordinal)) {
     ASPEN_ASSERT(member->name == pod->name);
     if (view.active(member->node_id)) return std::nullopt;

@@ -21,10 +21,7 @@ std::vector<Known> members_known(const View& view) {
   const api::NodeReport* newest = nullptr;
   for (const auto& [ordinal, report] : view.facts().reports) {
     if (report.members.empty()) continue;
-    const api::LogPosition at = report.config_id;
-    const bool newer = newest == nullptr || at.term > newest->config_id.term ||
-                       (at.term == newest->config_id.term && at.index > newest->config_id.index);
-    if (newer) newest = &report;
+    if (newest == nullptr || report.config_id > newest->config_id) newest = &report;
   }
   std::vector<Known> known;
   if (newest != nullptr) {
@@ -35,8 +32,7 @@ std::vector<Known> members_known(const View& view) {
     return known;
   }
   for (const api::MemberStatus& member : view.cluster().status.members) {
-    const bool votes = member.role == "Voter" || member.role == "Leader";
-    if (votes || member.role == "Learner") known.push_back({member.name, votes});
+    if (member.votes() || member.role == "Learner") known.push_back({member.name, member.votes()});
   }
   return known;
 }

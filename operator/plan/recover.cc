@@ -33,16 +33,12 @@ bool has_data(const View& view, const api::NodeReport* report) {
          report->cluster_id == api::parse_id(view.cluster().status.cluster_id);
 }
 
-bool is_newer(const api::LogPosition& log, const api::LogPosition& than) {
-  return log.term > than.term || (log.term == than.term && log.index > than.index);
-}
-
 // Another one whose log goes on behind the survivor's; empty: none that answers.
 std::string newer_than(const View& view, const api::NodeReport& survivor) {
   std::string newest;
   api::LogPosition last = survivor.last;
   for (const auto& [ordinal, report] : view.facts().reports) {
-    if (!has_data(view, &report) || !is_newer(report.last, last)) continue;
+    if (!has_data(view, &report) || report.last <= last) continue;
     last = report.last;
     newest = pod_name(view.cluster(), ordinal);
   }

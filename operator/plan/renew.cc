@@ -36,9 +36,7 @@ std::string awaited(const View& view, const Authority& authority) {
     const std::string name = pod_name(view.cluster(), ordinal);
     const api::NodeReport* const report = view.report(ordinal);
     // It may be cut off from its kubelet as well, and still serve: it is waited for without end.
-    if (report == nullptr || report->condition == api::NodeCondition::unreachable) {
-      return name + " is not responding";
-    }
+    if (!view.answers(ordinal)) return name + " is not responding";
     ASPEN_ASSERT(view.pod(ordinal) != nullptr);
     if (!uses(report->client_port, authority) || !uses(report->peer_port, authority))
       return name + " has not loaded its new certificates yet";

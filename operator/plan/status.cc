@@ -215,9 +215,7 @@ std::string missing_voters(const View& view, const Decision& decision) {
   const int voters = static_cast<int>(view.voters().size());
   ASPEN_ASSERT(voters > 0);
   const api::Status& before = view.cluster().status;
-  const auto voted = std::ranges::count_if(before.members, [](const api::MemberStatus& member) {
-    return member.role == "Leader" || member.role == "Voter";
-  });
+  const auto voted = std::ranges::count_if(before.members, &api::MemberStatus::votes);
   if (voters >= view.voters_wanted() || (voted <= voters && !before.is("Degraded"))) {
     return voters_down(view, decision);
   }

@@ -20,10 +20,6 @@ const typename Map::mapped_type* at(const Map& map, int ordinal) {
   return found == map.end() ? nullptr : &found->second;
 }
 
-bool answers(const api::NodeReport* report) {
-  return report != nullptr && report->condition != api::NodeCondition::unreachable;
-}
-
 // A label that the volume asks of a Node that cannot use it; empty: it can, or no label is why.
 std::string unmet_label(const Claim& claim, const std::string& node, const Labels& labels) {
   if (!claim.local || matches(claim.nodes, node, labels)) return {};
@@ -170,6 +166,11 @@ const api::NodeReport* View::report(int ordinal) const noexcept {
   return at(facts_.reports, ordinal);
 }
 
+bool View::answers(int ordinal) const noexcept {
+  return report(ordinal) != nullptr &&
+         report(ordinal)->condition != api::NodeCondition::unreachable;
+}
+
 SetReplicas View::scaled(int replicas) const {
   const auto& workload = facts_.workload;
   if (!workload) return {replicas, {}, {}};
@@ -240,13 +241,13 @@ std::string View::obstruction(int ordinal) const {
   if (!pod->waiting.empty()) {
     return pod->waiting + (pod->message.empty() ? "" : ": " + pod->message);
   }
-  const bool runs = pod->ready || answers(report(ordinal));
+  const bool runs = pod->ready || answers(ordinal);
   return runs || claim == nullptr ? std::string() : refused_mount(facts_, *pod, *claim);
 }
 
 std::string View::snapshot_transfer(int ordinal) const {
   const api::NodeReport* const report = this->report(ordinal);
-  if (!answers(report)) return {};
+  if (!answers(ordinal)) return {};
   if (report->snapshot) return progress_text(*report->snapshot);
   const api::ReportedPeer* const peer =
       leader_ == nullptr ? nullptr : peer_of(*leader_, report->node_id);
@@ -258,7 +259,7 @@ bool View::ready(int ordinal) const noexcept {
   const Pod* const pod = this->pod(ordinal);
   const api::NodeReport* const report = this->report(ordinal);
   return pod != nullptr && pod->ready && !pod->terminating &&
-         (!answers(report) || report->reason.empty());
+         (!answers(ordinal) || report->reason.empty());
 }
 
 bool View::all_ready() const noexcept {
@@ -275,10 +276,10 @@ bool View::unreachable() const {
   bool silent = false;
   for (const api::MemberStatus& member : cluster().status.members) {
     const auto at = ordinal_of(cluster(), member.name);
-    if (!at || (member.role != "Leader" && member.role != "Voter")) continue;
+    if (!at || !member.votes()) continue;
     ++voters;
     serving += ready(*at) ? 1 : 0;
-    silent = silent || (ready(*at) && !answers(report(*at)));
+    silent = silent || (ready(*at) && !answers(*at));
   }
   return silent && serving * 2 > voters;
 }

@@ -56,6 +56,8 @@ class View {
   [[nodiscard]] const Pod* pod(int ordinal) const noexcept;
   [[nodiscard]] const Claim* claim(int ordinal) const noexcept;
   [[nodiscard]] const api::NodeReport* report(int ordinal) const noexcept;
+  // Whether its node has a report, and is not unreachable.
+  [[nodiscard]] bool answers(int ordinal) const noexcept;
   // The StatefulSet as it was seen, with so many replicas.
   [[nodiscard]] SetReplicas scaled(int replicas) const;
   // The Node that its pod is on or, while it waits for one, that has its volume; empty: not known.
