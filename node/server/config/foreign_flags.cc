@@ -83,12 +83,6 @@ bool is_no_setting(std::string_view name) {
 
 constexpr std::string_view etcd_prefix = "ETCD_";
 
-std::string flag_of_variable(std::string_view name) {
-  std::string key = lower_case(name.substr(name.find('_') + 1));
-  std::ranges::replace(key, '_', '-');
-  return key;
-}
-
 // etcd's flags, and the setting of aspen-node that gives the same protection, if there is one.
 constexpr std::pair<std::string_view, std::string_view> protections[] = {
     {"cert-file", "client-tls-cert"},        {"auto-tls", "client-tls-cert"},
@@ -215,6 +209,12 @@ std::string_view etcd_flag_missed(const std::string& key, const platform::Settin
 }
 
 }  // namespace
+
+std::string flag_of_variable(std::string_view name) {
+  std::string key = lower_case(name.substr(name.find('_') + 1));
+  std::ranges::replace(key, '_', '-');
+  return key;
+}
 
 std::string about_foreign_flag(std::string_view key, const GivenValues& given) {
   const std::string advice = advice_for(key, given);

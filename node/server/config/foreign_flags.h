@@ -48,4 +48,7 @@ using IsEtcdFlagSet = std::function<bool(std::string_view flag)>;
 // Precondition: `settings` have read only the command line.
 [[nodiscard]] std::optional<std::string> empty_safeguard(const platform::Settings& settings);
 
+// "data-dir" for ETCD_DATA_DIR or ASPEN_DATA_DIR.
+[[nodiscard]] std::string flag_of_variable(std::string_view name);
+
 }  // namespace aspen::config

@@ -64,7 +64,7 @@ std::optional<std::int64_t> yaml_integer_of(std::string text) {
 
 Problem normalise(config::FlagType type, std::string& value) {
   const auto among = [&value](std::initializer_list<std::string_view> words) {
-    return std::ranges::find(words, value) != words.end();
+    return std::ranges::contains(words, value);
   };
   if (type == config::FlagType::boolean) {
     const bool yes = among({"1", "t", "T", "true", "TRUE", "True"});
@@ -155,22 +155,16 @@ Problem read_arguments(const std::vector<std::string>& arguments, Flags& flags) 
 
 constexpr std::string_view variable_prefix = "ETCD_";
 
-std::string flag_name_of(const std::string& variable) {
-  std::string name = lower_case(variable.substr(variable_prefix.size()));
-  std::ranges::replace(name, '_', '-');
-  return name;
-}
-
 Problem read_variables(const std::vector<std::string>& environment, Flags& flags) {
   const auto by_flag = flags.given;
   for (const std::string& entry : environment) {
     const std::size_t equals = entry.find('=');
     if (!entry.starts_with(variable_prefix) || equals >= entry.size() - 1) continue;
     const std::string variable = entry.substr(0, equals);
-    const Flag* flag = config::find_flag(flag_name_of(variable));
+    const Flag* flag = config::find_flag(config::flag_of_variable(variable));
     if (flag == nullptr) {
       flags.notes.push_back("unrecognized environment variable " + variable);
-    } else if (is_outdated(flag_name_of(variable))) {
+    } else if (is_outdated(config::flag_of_variable(variable))) {
       give_outdated(flags, *flag, {entry.substr(equals + 1), variable});
     } else if (by_flag.contains(flag->name)) {
       return "conflicting environment variable " + variable + " is shadowed by the flag --" +
