@@ -6,14 +6,14 @@
 namespace aspen::replica {
 
 struct LeaseMetrics {
-  explicit LeaseMetrics(Telemetry& telemetry)
-      : leases(telemetry.gauge({"aspen_leases", "Active leases.", {}})),
-        ended(telemetry.counter({"aspen_leases_ended_total",
-                                 "Lease expirations applied by this node; excludes revoked leases.",
-                                 {}})) {}
+  explicit LeaseMetrics(Telemetry& given) : telemetry(given) {}
 
-  Gauge& leases;
-  Counter& ended;
+  Telemetry& telemetry;
+  Gauge& leases = telemetry.gauge({"aspen_leases", "Active leases.", {}});
+  Counter& ended =
+      telemetry.counter({"aspen_leases_ended_total",
+                         "Lease expirations applied by this node; excludes revoked leases.",
+                         {}});
 };
 
 }  // namespace aspen::replica
