@@ -43,10 +43,6 @@ class CheckpointReader final : public SnapshotReader {
   snapshot::ContainerSource source_;
 };
 
-Header header_of(const replica::ReplyHeader& header) {
-  return {header.cluster, header.member, header.revision, header.term};
-}
-
 Consistency consistency_of(bool serializable) {
   return serializable ? Consistency::serializable : Consistency::linearizable;
 }
@@ -56,7 +52,7 @@ template <class T, class BodyOf>
 auto replying(Done<T> done, BodyOf body_of) {
   return [done = std::move(done), body_of](auto&& answer) {
     if (!answer) return done(tl::unexpected<Error>(answer.error()));
-    done(Reply<T>{header_of(answer->header), body_of(*answer)});
+    done(Reply<T>{answer->header, body_of(*answer)});
   };
 }
 

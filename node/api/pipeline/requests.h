@@ -30,13 +30,7 @@
 
 namespace aspen::pipeline {
 
-// etcd's ResponseHeader.
-struct Header {
-  ClusterId cluster;
-  NodeId member;
-  kv::Revision revision = 0;  // the store's current one; 0 where etcd sends none
-  Term term;
-};
+using Header = replica::ReplyHeader;
 
 template <class T>
 struct Reply {

@@ -50,8 +50,7 @@ void ReplicaBackend::dispatch(ReadAuth&& request, const RequestContext& context,
     const auto allowed =
         auth::authorize(*state.policy, status ? nullptr : caller.get(), footprint_of(&request));
     if (!allowed) return done(tl::unexpected(allowed.error()));
-    const replica::ReplyHeader& header = reply->header;
-    done(Reply<AuthView>{{header.cluster, header.member, header.revision, header.term},
+    done(Reply<AuthView>{reply->header,
                          {std::move(state.policy), std::move(state.usage), state.fencing.fences}});
   };
   parts_.raft.ask_from_outside(replica::Read{operation, deadline}, std::move(finish));

@@ -14,6 +14,14 @@
 
 namespace aspen::replica {
 
+// What every reply says of its member: etcd's ResponseHeader.
+struct ReplyHeader {
+  ClusterId cluster;
+  NodeId member;
+  kv::Revision revision = 0;  // the store's current one; 0 where etcd sends none
+  Term term;
+};
+
 enum class NodePhase : std::uint8_t {
   uninitialised,
   starting,

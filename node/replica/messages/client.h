@@ -23,13 +23,6 @@
 
 namespace aspen::replica {
 
-struct ReplyHeader {
-  ClusterId cluster;
-  NodeId member;
-  kv::Revision revision = 0;  // of the store
-  Term term;
-};
-
 struct CommandReply {
   ReplyHeader header;
   kv::Response response;
