@@ -62,6 +62,30 @@ T take(Variant& result) {
   return std::get<T>(std::move(result));
 }
 
+// The requests that are one read of the replica, whose result is their response.
+struct PlainRead {
+  replica::ReadOperation operation;
+  Consistency consistency;
+};
+PlainRead plain_read(const HashKv& request) {
+  return {replica::HashKvRead{request.revision}, Consistency::serializable};
+}
+PlainRead plain_read(const Hash&) {
+  return {replica::HashRead{}, Consistency::serializable};
+}
+PlainRead plain_read(const GetLease& request) {
+  return {replica::LeaseRead{request.id, request.with_keys}, Consistency::linearizable};
+}
+PlainRead plain_read(const ListLeases&) {
+  return {replica::LeasesRead{}, Consistency::linearizable};
+}
+PlainRead plain_read(const GetReplication&) {
+  return {replica::ReplicationRead{}, Consistency::linearizable};
+}
+PlainRead plain_read(const Pull& request) {
+  return {request.request, Consistency::linearizable};
+}
+
 NodeView view_of(replica::NodeState&& state) {
   NodeView view;
   view.phase = state.phase;
@@ -87,8 +111,14 @@ NodeView view_of(replica::NodeState&& state) {
 }  // namespace
 
 void ReplicaBackend::execute(PendingRequest&& request, const RequestContext& context) {
-  const auto run = [this, &context](auto& pending) {
-    dispatch(std::move(pending.request), context, std::move(pending.done));
+  const auto run = [this, &context]<class R>(Pending<R>& pending) {
+    if constexpr (requires { plain_read(pending.request); }) {
+      PlainRead plain = plain_read(pending.request);
+      read<typename R::Response>(std::move(plain.operation), plain.consistency, context,
+                                 std::move(pending.done));
+    } else {
+      dispatch(std::move(pending.request), context, std::move(pending.done));
+    }
   };
   std::visit(run, request);
 }
@@ -260,16 +290,6 @@ void ReplicaBackend::dispatch(RangePart&& request, const RequestContext& context
   read<kv::RangeResponse>(std::move(request.range), consistency, context, std::move(done));
 }
 
-void ReplicaBackend::dispatch(HashKv request, const RequestContext& context,
-                              Done<kv::HashKvResponse> done) {
-  read<kv::HashKvResponse>(replica::HashKvRead{request.revision}, Consistency::serializable,
-                           context, std::move(done));
-}
-
-void ReplicaBackend::dispatch(Hash, const RequestContext& context, Done<kv::HashResponse> done) {
-  read<kv::HashResponse>(replica::HashRead{}, Consistency::serializable, context, std::move(done));
-}
-
 void ReplicaBackend::dispatch(OpenWatchSession&& request, const RequestContext&,
                               Done<std::shared_ptr<WatchSession>> done) {
   const auto session_of = [](replica::WatchesOpened& opened) {
@@ -290,29 +310,6 @@ void ReplicaBackend::dispatch(RenewLease request, const RequestContext& context,
   parts_.raft.ask_from_outside(
       replica::RenewLease{request.id, context.deadline, context.principal.caller},
       replying(std::move(done), renewal_of));
-}
-
-void ReplicaBackend::dispatch(GetLease request, const RequestContext& context,
-                              Done<kv::LeaseView> done) {
-  read<kv::LeaseView>(replica::LeaseRead{request.id, request.with_keys}, Consistency::linearizable,
-                      context, std::move(done));
-}
-
-void ReplicaBackend::dispatch(ListLeases, const RequestContext& context, Done<kv::LeaseList> done) {
-  read<kv::LeaseList>(replica::LeasesRead{}, Consistency::linearizable, context, std::move(done));
-}
-
-// ---- standby clusters
-
-void ReplicaBackend::dispatch(GetReplication, const RequestContext& context,
-                              Done<kv::ReplicationStatus> done) {
-  read<kv::ReplicationStatus>(replica::ReplicationRead{}, Consistency::linearizable, context,
-                              std::move(done));
-}
-
-void ReplicaBackend::dispatch(const Pull& request, const RequestContext& context,
-                              Done<kv::PullResponse> done) {
-  read<kv::PullResponse>(request.request, Consistency::linearizable, context, std::move(done));
 }
 
 // ---- the cluster

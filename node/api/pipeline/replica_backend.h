@@ -61,13 +61,9 @@ class ReplicaBackend final : public Backend {
   void dispatch(const EncodedRange& request, const RequestContext& context,
                 Done<EncodedRangeResponse> done);
   void dispatch(RangePart&& request, const RequestContext& context, Done<kv::RangeResponse> done);
-  void dispatch(HashKv request, const RequestContext& context, Done<kv::HashKvResponse> done);
-  void dispatch(Hash request, const RequestContext& context, Done<kv::HashResponse> done);
   void dispatch(OpenWatchSession&& request, const RequestContext&,
                 Done<std::shared_ptr<WatchSession>> done);
   void dispatch(RenewLease request, const RequestContext& context, Done<kv::LeaseRenewal> done);
-  void dispatch(GetLease request, const RequestContext& context, Done<kv::LeaseView> done);
-  void dispatch(ListLeases request, const RequestContext& context, Done<kv::LeaseList> done);
   void dispatch(GetStatus request, const RequestContext&, Done<NodeView> done);
   void dispatch(ListMembers request, const RequestContext& context, Done<Config> done);
   void dispatch(InitRequest&& request, const RequestContext& context, Done<InitResult> done);
@@ -82,9 +78,6 @@ class ReplicaBackend final : public Backend {
   void dispatch(LogIn&& request, const RequestContext& context, Done<Token> done);
   void dispatch(ReadAuth&& request, const RequestContext& context, const Done<AuthView>& done);
   void dispatch(ChangeAuth&& request, const RequestContext& context, Done<AuthChanged> done);
-  void dispatch(GetReplication request, const RequestContext& context,
-                Done<kv::ReplicationStatus> done);
-  void dispatch(const Pull& request, const RequestContext& context, Done<kv::PullResponse> done);
 
   void propose_auth(auth::Change&& change, const RequestContext& context,
                     const Done<AuthChanged>& done);
