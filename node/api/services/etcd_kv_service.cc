@@ -14,7 +14,9 @@ namespace {
 template <class Request>
 auto decode_noting_keys(const CallPtr& call, Request& request) {
   auto typed = wire::decode(std::move(request));
-  call->note_keys(accesses_of(typed));
+  KeyAccesses keys;
+  add_accesses(typed, keys);
+  call->note_keys(std::move(keys));
   return typed;
 }
 

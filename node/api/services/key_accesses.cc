@@ -21,6 +21,9 @@ void add_read(const std::string& key, const std::string& end, KeyAccesses& out) 
 }
 
 void add_accesses(const std::monostate&, KeyAccesses&) {}
+
+}  // namespace
+
 void add_accesses(const kv::RangeRequest& request, KeyAccesses& out) {
   add_read(request.key, request.range_end, out);
 }
@@ -40,28 +43,6 @@ void add_accesses(const kv::TxnRequest& request, KeyAccesses& out) {
   if (out.empty() && !request.compare.empty()) {
     add_read(request.compare.front().key, request.compare.front().range_end, out);
   }
-}
-
-template <class Request>
-KeyAccesses collect_accesses(const Request& request) {
-  KeyAccesses out;
-  add_accesses(request, out);
-  return out;
-}
-
-}  // namespace
-
-KeyAccesses accesses_of(const kv::RangeRequest& request) {
-  return collect_accesses(request);
-}
-KeyAccesses accesses_of(const kv::PutRequest& request) {
-  return collect_accesses(request);
-}
-KeyAccesses accesses_of(const kv::DeleteRangeRequest& request) {
-  return collect_accesses(request);
-}
-KeyAccesses accesses_of(const kv::TxnRequest& request) {
-  return collect_accesses(request);
 }
 
 }  // namespace aspen::services

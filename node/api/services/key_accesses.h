@@ -10,13 +10,11 @@ namespace aspen::services {
 
 using KeyAccesses = std::vector<observability::KeyAccess>;
 
-[[nodiscard]] KeyAccesses accesses_of(const kv::RangeRequest& request);
-[[nodiscard]] KeyAccesses accesses_of(const kv::PutRequest& request);
-[[nodiscard]] KeyAccesses accesses_of(const kv::DeleteRangeRequest& request);
+void add_accesses(const kv::RangeRequest& request, KeyAccesses& out);
+void add_accesses(const kv::PutRequest& request, KeyAccesses& out);
+void add_accesses(const kv::DeleteRangeRequest& request, KeyAccesses& out);
 // Those of its success branch; if that has none, of the other branch, or else of its comparisons.
-[[nodiscard]] KeyAccesses accesses_of(const kv::TxnRequest& request);
-[[nodiscard]] inline KeyAccesses accesses_of(const kv::CompactRequest&) {
-  return {};
-}
+void add_accesses(const kv::TxnRequest& request, KeyAccesses& out);
+inline void add_accesses(const kv::CompactRequest&, KeyAccesses&) {}
 
 }  // namespace aspen::services
