@@ -27,9 +27,6 @@ void send_at_once(int fd) {
 }
 
 static_assert(EAGAIN == EWOULDBLOCK);
-bool would_block(int error) {
-  return error == EAGAIN;
-}
 
 // A port of the ephemeral range that nobody listens on may be connected to itself by the kernel.
 bool connected_to_itself(int fd) {
@@ -46,12 +43,12 @@ bool connected_to_itself(int fd) {
 TcpStream::TcpStream(TcpTransport& transport, int fd, const SocketAddress& peer)
     : transport_(transport),
       key_(transport.events().add(*this)),
-      fd_(fd),
+      file_(fd),
       state_(State::connected),
       peer_address_(to_text(peer)) {
   ASPEN_ASSERT(fd >= 0);
-  send_at_once(fd_);
-  if (!transport_.events().watch(fd_, stream_events, key_)) {
+  send_at_once(file_.get());
+  if (!transport_.events().watch(file_.get(), stream_events, key_)) {
     break_off(Code::unavailable, "tcp: cannot poll the socket", errno);
   }
 }
@@ -62,12 +59,8 @@ TcpStream::TcpStream(TcpTransport& transport, std::string address)
       peer_address_(std::move(address)) {}
 
 TcpStream::~TcpStream() {
-  close_file();
+  file_.reset();
   transport_.events().remove(key_);
-}
-
-void TcpStream::close_file() noexcept {
-  if (fd_ >= 0) ::close(std::exchange(fd_, -1));
 }
 
 void TcpStream::dial(std::vector<SocketAddress> addresses) {
@@ -78,21 +71,21 @@ void TcpStream::dial(std::vector<SocketAddress> addresses) {
 }
 
 bool TcpStream::dial_one(const SocketAddress& address, int& error) {
-  ASPEN_ASSERT(fd_ < 0);
-  fd_ = ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd_ < 0) {
+  ASPEN_ASSERT(!file_.open());
+  file_.reset(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!file_.open()) {
     error = errno;
     return false;
   }
-  send_at_once(fd_);
-  const int connected = ::connect(fd_, address.get(), address.size_bytes);
+  send_at_once(file_.get());
+  const int connected = ::connect(file_.get(), address.get(), address.size_bytes);
   error = connected == 0 ? 0 : errno;
   if ((connected == 0 || error == EINPROGRESS) &&
-      transport_.events().watch(fd_, stream_events, key_)) {
+      transport_.events().watch(file_.get(), stream_events, key_)) {
     return true;
   }
   if (connected == 0 || error == EINPROGRESS) error = errno;
-  close_file();
+  file_.reset();
   return false;
 }
 
@@ -111,10 +104,10 @@ void TcpStream::finish_connect() {
   ASPEN_ASSERT(state_ == State::connecting);
   int error = 0;
   socklen_t size_bytes = sizeof(error);
-  if (::getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size_bytes) != 0) error = errno;
-  if (error == 0 && connected_to_itself(fd_)) error = ECONNREFUSED;
+  if (::getsockopt(file_.get(), SOL_SOCKET, SO_ERROR, &error, &size_bytes) != 0) error = errno;
+  if (error == 0 && connected_to_itself(file_.get())) error = ECONNREFUSED;
   if (error != 0) {
-    close_file();
+    file_.reset();
     return dial_next(error);
   }
   state_ = State::connected;
@@ -125,10 +118,17 @@ void TcpStream::finish_connect() {
 
 void TcpStream::break_off(Code code, const char* what, int error) {
   ASPEN_ASSERT(state_ != State::broken);
-  close_file();
+  file_.reset();
   state_ = State::broken;
   error_ = Error{code, what, static_cast<std::uint64_t>(error)};
   transport_.events().call_later(key_);
+}
+
+tl::unexpected<Error> TcpStream::lose(const char* what, int error) noexcept {
+  file_.reset();
+  state_ = State::broken;
+  error_ = Error{Code::connection_lost, what, static_cast<std::uint64_t>(error)};
+  return broken();
 }
 
 void TcpStream::tell() {
@@ -165,21 +165,16 @@ Result<std::size_t> TcpStream::read(std::span<char> space) {
   ASPEN_ASSERT(!space.empty());
   if (state_ == State::broken) return broken();
   if (state_ != State::connected) return std::size_t{0};
-  const ssize_t n = TEMP_FAILURE_RETRY(::recv(fd_, space.data(), space.size(), 0));
+  const ssize_t n = TEMP_FAILURE_RETRY(::recv(file_.get(), space.data(), space.size(), 0));
   if (n > 0) {
     const auto bytes = static_cast<std::size_t>(n);
     // The end came together with the last bytes and is not told again.
     if (bytes < space.size() && hung_up_) transport_.events().call_later(key_);
     return bytes;
   }
-  if (n < 0 && would_block(errno)) return std::size_t{0};
-  const int error = n == 0 ? 0 : errno;
-  close_file();
-  state_ = State::broken;
-  error_ = Error{Code::connection_lost,
-                 error == 0 ? "tcp: connection closed by the peer" : "tcp: connection lost",
-                 static_cast<std::uint64_t>(error)};
-  return broken();
+  if (n < 0 && errno == EAGAIN) return std::size_t{0};
+  if (n == 0) return lose("tcp: connection closed by the peer", 0);
+  return lose("tcp: connection lost", errno);
 }
 
 Result<std::size_t> TcpStream::write(std::span<const std::string_view> parts) {
@@ -193,19 +188,16 @@ Result<std::size_t> TcpStream::write(std::span<const std::string_view> parts) {
   msghdr message{};
   message.msg_iov = vectors.data();
   message.msg_iovlen = count;
-  const ssize_t n = TEMP_FAILURE_RETRY(::sendmsg(fd_, &message, MSG_NOSIGNAL));
+  const ssize_t n = TEMP_FAILURE_RETRY(::sendmsg(file_.get(), &message, MSG_NOSIGNAL));
   if (n >= 0) return static_cast<std::size_t>(n);
-  if (would_block(errno)) return std::size_t{0};
+  if (errno == EAGAIN) return std::size_t{0};
   // What the other side sent before it closed can still be read: read() will find the end.
   const int error = errno;
   if (error == EPIPE || error == ECONNRESET) {
     return fail(Code::connection_lost, "tcp: connection closed by the peer",
                 static_cast<std::uint64_t>(error));
   }
-  close_file();
-  state_ = State::broken;
-  error_ = Error{Code::connection_lost, "tcp: connection lost", static_cast<std::uint64_t>(error)};
-  return broken();
+  return lose("tcp: connection lost", error);
 }
 
 }  // namespace aspen::net::tcp

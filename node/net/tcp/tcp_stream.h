@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/net/tcp/address.h"
+#include "node/net/tcp/file.h"
 #include "node/net/tcp/tcp_transport.h"
 
 namespace aspen::net::tcp {
@@ -44,7 +45,7 @@ class TcpStream final : public Stream, public Source {
   [[nodiscard]] bool dial_one(const SocketAddress& address, int& error);
   void finish_connect();
   void break_off(Code code, const char* what, int error);
-  void close_file() noexcept;
+  [[nodiscard]] tl::unexpected<Error> lose(const char* what, int error) noexcept;
   void tell();
   [[nodiscard]] tl::unexpected<Error> broken() const noexcept {
     return tl::unexpected<Error>(error_);
@@ -52,7 +53,7 @@ class TcpStream final : public Stream, public Source {
 
   TcpTransport& transport_;
   std::uint64_t key_;
-  int fd_ = -1;
+  File file_;
   State state_ = State::resolving;
   bool hung_up_ = false;  // epoll has told, and does not tell again, that there will be no more
   StreamSink* sink_ = nullptr;
