@@ -112,18 +112,14 @@ void SnapshotImporter::schedule(Context& context) {
   timer_ = context.after(delay, ImporterTick{});
 }
 
-void SnapshotImporter::send(std::vector<snapshot::Envelope>& envelopes) {
-  for (snapshot::Envelope& each : envelopes) {
-    parts_.peers.transfer(
-        {each.to.id, wire::cast_snapshot, wire::encode(each.message), Lane::normal});
-  }
-}
-
 // Does what is to be done, up to what goes on by itself.
 void SnapshotImporter::work(Instant now) {
   for (;;) {
     snapshot::ReceiverEffects effects = receiver_.take();
-    send(effects.send);
+    for (const snapshot::Envelope& each : effects.send) {
+      parts_.peers.transfer(
+          {each.to.id, wire::cast_snapshot, wire::encode(each.message), Lane::normal});
+    }
     for (snapshot::ReceiverWork& each : effects.work) work_.push_back(std::move(each));
     ASPEN_ASSERT(work_.size() <= limits::snapshot_window_chunks + 1);
     if (work_.empty() || checking_ || arrived_) return;

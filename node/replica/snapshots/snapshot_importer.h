@@ -84,7 +84,6 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   void finished(Instant now, const Result<void>& result);
   [[nodiscard]] Result<SnapshotArrived> arrival() const;
   [[nodiscard]] Result<void> keep_disputed_state();
-  void send(std::vector<snapshot::Envelope>& envelopes);
   // False if the RaftActor's mailbox is full.
   [[nodiscard]] bool report_progress(Instant now);
   void schedule(Context& context);

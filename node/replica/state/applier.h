@@ -105,7 +105,6 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   void answer_compactions() noexcept;
   void expire(Instant now) noexcept;
   void serve_reads(Context& context) noexcept;
-  void serve(std::vector<PendingRead>& reads, const ExecuteReads& asked) noexcept;
   void serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept;
   void delegate(PendingRead&& read, Term term) noexcept;
   [[nodiscard]] bool compaction_needs_flush() const noexcept;

@@ -75,14 +75,10 @@ void Applier::serve_reads(Context& context) noexcept {
       ASPEN_ASSERT(reads.size() <= reads_waiting_);
       reads_waiting_ -= reads.size();
       if (asked.index.value != 0) report_before_first_answer(context);
-      serve(reads, asked);
+      for (PendingRead& read : reads) serve_one(std::move(read), asked);
     }
   }
   reads_ = std::move(later);
-}
-
-void Applier::serve(std::vector<PendingRead>& reads, const ExecuteReads& asked) noexcept {
-  for (PendingRead& read : reads) serve_one(std::move(read), asked);
 }
 
 // A read of one key is done here; whatever may take longer gets a snapshot of its own.
