@@ -21,10 +21,8 @@ std::string without_users(std::string_view metrics) {
   while (!metrics.empty()) {
     const std::size_t end = std::min(metrics.find('\n'), metrics.size() - 1) + 1;
     const std::string_view line = metrics.substr(0, end);
-    const auto has = [line](std::string_view text) {
-      return line.find(text) != std::string_view::npos;
-    };
-    if (!has("principal=\"") && !has("role=\"") && !has("prefix=\"")) shown += line;
+    if (!line.contains("principal=\"") && !line.contains("role=\"") && !line.contains("prefix=\""))
+      shown += line;
     metrics.remove_prefix(end);
   }
   return shown;

@@ -52,9 +52,8 @@ void ActorObserver::on(LookAt&& message, actor::Responder<LookAt::Reply>&& respo
   Asking& asking = asking_[number];
   asking.responder = std::move(responder);
   for (actor::ActorStats& line : system_.tree()) {
-    const bool wanted = message.ids.empty()
-                            ? asking.seen.size() < message.limit
-                            : std::ranges::find(message.ids, line.id) != message.ids.end();
+    const bool wanted = message.ids.empty() ? asking.seen.size() < message.limit
+                                            : std::ranges::contains(message.ids, line.id);
     if (wanted) asking.seen.emplace(line.id, ActorDetail{std::move(line), std::nullopt});
   }
   for (const auto& [id, _] : asking.seen) {

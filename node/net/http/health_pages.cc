@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 #include "node/platform/json/json_text.h"
 
 namespace aspen::net::http {
@@ -19,19 +20,16 @@ constexpr std::string_view ready_check = "ready";
 // The values of each parameter called `name`; an empty one for a parameter without a value.
 std::vector<std::string_view> query_values(std::string_view query, std::string_view name) {
   std::vector<std::string_view> values;
-  while (!query.empty()) {
-    const std::string_view part = query.substr(0, query.find('&'));
+  for (const std::string_view part : split_at(query, "&")) {
     if (part.substr(0, part.find('=')) == name) {
       values.push_back(part.substr(std::min(name.size() + 1, part.size())));
     }
-    query.remove_prefix(std::min(part.size() + 1, query.size()));
   }
   return values;
 }
 
 bool query_has(std::string_view query, std::string_view name, std::string_view value) {
-  const std::vector<std::string_view> values = query_values(query, name);
-  return std::ranges::find(values, value) != values.end();
+  return std::ranges::contains(query_values(query, name), value);
 }
 
 struct Check {

@@ -141,8 +141,7 @@ bool has_revoked(X509_STORE* store, const STACK_OF(X509) * verified,
   const PeerRules* rules = rules_of(store);
   if (rules == nullptr || rules->lists.empty() || rules->policy.unverified) return false;
   if (lists_one_of(*rules, verified) || lists_one_of(*rules, presented)) return true;
-  const std::unique_ptr<X509_STORE_CTX, decltype(&::X509_STORE_CTX_free)> lookup(
-      ::X509_STORE_CTX_new(), ::X509_STORE_CTX_free);
+  const StoreContextPtr lookup(::X509_STORE_CTX_new());
   const bool ready = lookup && ::X509_STORE_CTX_init(lookup.get(), store, nullptr, nullptr) == 1;
   ASPEN_ASSERT(ready);
   for (int i = 0; i < sk_X509_num(verified); ++i) {

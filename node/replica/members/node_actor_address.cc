@@ -13,8 +13,7 @@ namespace {
 constexpr Duration update_timeout = std::chrono::seconds(10);
 
 bool reached_at(const Member& member, const std::string& client_address) {
-  return std::ranges::find(member.client_addresses, client_address) !=
-         member.client_addresses.end();
+  return std::ranges::contains(member.client_addresses, client_address);
 }
 
 }  // namespace
