@@ -47,8 +47,7 @@ RequestMonitor::RequestMonitor(Options options, const Ports& ports, const std::s
       ports_(ports),
       slow_requests_(
           ports.telemetry.counter({"aspen_slow_requests_total",
-                                   "Requests that exceeded a threshold of the slow request log.",
-                                   {}})),
+                                   "Requests that exceeded a threshold of the slow request log."})),
       slow_log_(ports.log),
       period_start_ns_(ports.clock.now().ns),
       compacted_at_ns_(ports.clock.now().ns),

@@ -94,12 +94,10 @@ TraceExporter::TraceExporter(Options options, Telemetry& telemetry, LogSink& log
     : options_(std::move(options)),
       log_(log),
       exported_(telemetry.counter({"aspen_traces_exported_total",
-                                   "Traced requests whose spans the collector has accepted.",
-                                   {}})),
+                                   "Traced requests whose spans the collector has accepted."})),
       dropped_(
           telemetry.counter({"aspen_traces_dropped_total",
-                             "Traced requests dropped because the collector was slow or failed.",
-                             {}})),
+                             "Traced requests dropped because the collector was slow or failed."})),
       span_ids_(options_.seed),
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 

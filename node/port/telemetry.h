@@ -33,7 +33,7 @@ class Histogram {
 struct MetricSpec {
   std::string name;
   std::string help;
-  std::vector<std::pair<std::string, std::string>> labels;
+  std::vector<std::pair<std::string, std::string>> labels{};
 };
 
 // Which bucket bounds a histogram has.

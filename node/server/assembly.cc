@@ -258,13 +258,11 @@ std::string Assembly::Parts::metrics() {
   const DiskSpace space = disk.measure(clock.now());
   if (space.size_bytes != 0) {
     telemetry
-        .gauge(
-            {"aspen_disk_size_bytes", "Size of the file system that holds the data directory.", {}})
+        .gauge({"aspen_disk_size_bytes", "Size of the file system that holds the data directory."})
         .set(static_cast<double>(space.size_bytes));
     telemetry
         .gauge({"aspen_disk_free_bytes",
-                "Free space available to this node on the file system of the data directory.",
-                {}})
+                "Free space available to this node on the file system of the data directory."})
         .set(static_cast<double>(space.free_bytes));
   }
   diagnostics->refresh_metrics();

@@ -52,12 +52,10 @@ DiagnosticsParts::DiagnosticsParts(const config::NodeConfig& config,
                                    observability::UsageSource source)
     : cpu_periods_(ports.telemetry.counter(
           {"aspen_cpu_periods_total",
-           "Scheduler periods in which the node's cgroup ran under a CPU quota.",
-           {}})),
-      cpu_throttled_periods_(
-          ports.telemetry.counter({"aspen_cpu_throttled_periods_total",
-                                   "Scheduler periods in which the cgroup used up its CPU quota.",
-                                   {}})),
+           "Scheduler periods in which the node's cgroup ran under a CPU quota."})),
+      cpu_throttled_periods_(ports.telemetry.counter(
+          {"aspen_cpu_throttled_periods_total",
+           "Scheduler periods in which the cgroup used up its CPU quota."})),
       monitor_(config.diagnostics, ports, version),
       prefix_metrics_(config.diagnostics, ports.clock, ports.telemetry),
       scanner_(std::move(source)),

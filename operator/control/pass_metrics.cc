@@ -55,11 +55,10 @@ std::vector<MetricSpec> specs_of(const NamespacedName& cluster) {
 
 PassMetrics::PassMetrics(Telemetry& telemetry)
     : telemetry_(telemetry),
-      errors_(
-          telemetry.counter({"aspen_operator_reconcile_errors_total", "Failed reconciles.", {}})),
-      seconds_(telemetry.histogram(
-          {"aspen_operator_reconcile_time_seconds", "Duration of reconciles.", {}},
-          Buckets::pass_seconds)) {
+      errors_(telemetry.counter({"aspen_operator_reconcile_errors_total", "Failed reconciles."})),
+      seconds_(
+          telemetry.histogram({"aspen_operator_reconcile_time_seconds", "Duration of reconciles."},
+                              Buckets::pass_seconds)) {
   for (const auto& [result, name] : results) {
     passes_[result] = &telemetry.counter(
         {"aspen_operator_reconcile_total", "Reconciles, by result.", {{"result", name}}});

@@ -40,11 +40,10 @@ EventRecorder::EventRecorder(const Ports& ports, std::string instance)
     : ports_(ports),
       instance_(truncated(instance, field_bytes_max)),
       written_(ports.telemetry.counter(
-          {"aspen_operator_events_written_total", "Kubernetes Events created or updated.", {}})),
+          {"aspen_operator_events_written_total", "Kubernetes Events created or updated."})),
       dropped_(ports.telemetry.counter(
           {"aspen_operator_events_dropped_total",
-           "Kubernetes Events dropped by the rate limit or rejected by the API server.",
-           {}})) {
+           "Kubernetes Events dropped by the rate limit or rejected by the API server."})) {
   ASPEN_ASSERT(!instance_.empty());
   ports_.prng = ports.prng.split("event_recorder");
 }

@@ -22,22 +22,18 @@ bool has_free_worker(WorkKind kind, const KeyQueue& queue) {
 WorkQueue::WorkQueue(const Clock& clock, Telemetry& telemetry, Prng prng)
     : clock_(clock),
       depth_(telemetry.gauge(
-          {"aspen_operator_workqueue_depth", "Clusters waiting to be reconciled.", {}})),
+          {"aspen_operator_workqueue_depth", "Clusters waiting to be reconciled."})),
       unfinished_(telemetry.gauge({"aspen_operator_workqueue_longest_running_seconds",
-                                   "Age of the longest running reconcile.",
-                                   {}})),
-      adds_(telemetry.counter({"aspen_operator_workqueue_adds_total",
-                               "Reconcile requests added to the work queue.",
-                               {}})),
+                                   "Age of the longest running reconcile."})),
+      adds_(telemetry.counter(
+          {"aspen_operator_workqueue_adds_total", "Reconcile requests added to the work queue."})),
       retries_(telemetry.counter(
-          {"aspen_operator_workqueue_retries_total", "Reconciles retried after a failure.", {}})),
+          {"aspen_operator_workqueue_retries_total", "Reconciles retried after a failure."})),
       queue_seconds_(telemetry.histogram({"aspen_operator_workqueue_queue_duration_seconds",
-                                          "Time that clusters waited in the work queue.",
-                                          {}},
+                                          "Time that clusters waited in the work queue."},
                                          Buckets::request_seconds)),
       work_seconds_(telemetry.histogram({"aspen_operator_workqueue_work_duration_seconds",
-                                         "Time taken to process an item of the work queue.",
-                                         {}},
+                                         "Time taken to process an item of the work queue."},
                                         Buckets::request_seconds)) {
   for (const WorkKind kind : {WorkKind::cluster, WorkKind::backups, WorkKind::clients,
                               WorkKind::migration, WorkKind::volume_jobs, WorkKind::standby}) {

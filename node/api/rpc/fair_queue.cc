@@ -54,8 +54,8 @@ void Flow::add(Total total, std::size_t amount) noexcept {
 FairQueue::FairQueue(Telemetry& telemetry)
     : telemetry_(telemetry),
       delayed_(telemetry.counter({"aspen_fair_queue_delayed_total",
-                                  "Requests that waited so that other clients get their share.",
-                                  {}})) {}
+                                  "Requests that waited so that other clients get their share."})) {
+}
 
 std::shared_ptr<Flow> FairQueue::flow(Of kind, const std::string& name, Instant now) {
   const std::lock_guard lock(mutex_);

@@ -27,10 +27,9 @@ MethodMetrics::MethodMetrics(Telemetry& telemetry, const pipeline::Operation& op
                               "RPCs that ended with ResourceExhausted because of a role's limit.",
                               labels_of(operation)})),
       received_bytes_(&telemetry.counter({"aspen_grpc_server_received_bytes_total",
-                                          "Total bytes of messages received from clients.",
-                                          {}})),
+                                          "Total bytes of messages received from clients."})),
       sent_bytes_(&telemetry.counter(
-          {"aspen_grpc_server_sent_bytes_total", "Total bytes of messages sent to clients.", {}})) {
+          {"aspen_grpc_server_sent_bytes_total", "Total bytes of messages sent to clients."})) {
   for (std::size_t i = 0; i < handled_.size(); ++i) {
     const auto code = static_cast<StatusCode>(i);
     Labels labels = labels_of(operation);

@@ -175,7 +175,7 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const std::string& path, const 
     return fail(Code::io_error, "cannot open the file", static_cast<std::uint64_t>(errno));
   }
   Counter& dropped = telemetry.counter(
-      {"aspen_audit_dropped_total", "Audit records dropped because the log was slow or full.", {}});
+      {"aspen_audit_dropped_total", "Audit records dropped because the log was slow or full."});
   return std::make_unique<AuditLog>(std::make_shared<Queue>(path, file, dropped), clock);
 }
 

@@ -54,68 +54,58 @@ struct RaftActor::Gauges {
   }
 
   Telemetry& telemetry;
-  Gauge& has_leader = telemetry.gauge({"aspen_raft_has_leader", "1 if a leader is known.", {}});
-  Gauge& is_leader = telemetry.gauge({"aspen_raft_is_leader", "1 if this node is the leader.", {}});
-  Gauge& is_learner =
-      telemetry.gauge({"aspen_raft_is_learner", "1 if this node is a learner.", {}});
-  Gauge& term = telemetry.gauge({"aspen_raft_term", "The current term.", {}});
-  Gauge& commit_index = telemetry.gauge({"aspen_commit_index", "The commit index.", {}});
-  Gauge& applied_index = telemetry.gauge({"aspen_applied_index", "The applied index.", {}});
-  Gauge& last_index = telemetry.gauge({"aspen_last_index", "Last log index, durable or not.", {}});
+  Gauge& has_leader = telemetry.gauge({"aspen_raft_has_leader", "1 if a leader is known."});
+  Gauge& is_leader = telemetry.gauge({"aspen_raft_is_leader", "1 if this node is the leader."});
+  Gauge& is_learner = telemetry.gauge({"aspen_raft_is_learner", "1 if this node is a learner."});
+  Gauge& term = telemetry.gauge({"aspen_raft_term", "The current term."});
+  Gauge& commit_index = telemetry.gauge({"aspen_commit_index", "The commit index."});
+  Gauge& applied_index = telemetry.gauge({"aspen_applied_index", "The applied index."});
+  Gauge& last_index = telemetry.gauge({"aspen_last_index", "Last log index, durable or not."});
   Gauge& stable_index = telemetry.gauge(
-      {"aspen_stable_index", "Last log index that is durable on this node's disk.", {}});
-  Gauge& proposals_pending = telemetry.gauge(
-      {"aspen_proposals_pending", "Pending proposals from this node's clients.", {}});
+      {"aspen_stable_index", "Last log index that is durable on this node's disk."});
+  Gauge& proposals_pending =
+      telemetry.gauge({"aspen_proposals_pending", "Pending proposals from this node's clients."});
   Gauge& db_size =
       telemetry.gauge({"aspen_db_size_bytes",
-                       "Size of the state store's files; never less than the bytes in use.",
-                       {}});
+                       "Size of the state store's files; never less than the bytes in use."});
   Gauge& db_in_use = telemetry.gauge(
-      {"aspen_db_in_use_bytes", "Estimated size of the live data in the state store.", {}});
+      {"aspen_db_in_use_bytes", "Estimated size of the live data in the state store."});
   Counter& slow_reads = slow_reads_of(telemetry);
   Gauge& quota = telemetry.gauge(
-      {"aspen_quota_bytes", "Storage quota of the state store; 0 if there is no quota.", {}});
+      {"aspen_quota_bytes", "Storage quota of the state store; 0 if there is no quota."});
   Gauge& capacity = telemetry.gauge(
       {"aspen_db_capacity_bytes",
-       "State store size at which writes are refused, set by the quota or by disk space.",
-       {}});
+       "State store size at which writes are refused, set by the quota or by disk space."});
   Gauge& quota_exceeded = telemetry.gauge(
-      {"aspen_quota_exceeded", "1 while proposals are refused because of the quota.", {}});
+      {"aspen_quota_exceeded", "1 while proposals are refused because of the quota."});
   Gauge& nospace_alarm = telemetry.gauge(
-      {"aspen_nospace_alarm", "1 while a NOSPACE alarm that a client raised is active.", {}});
-  Gauge& disk_full =
-      telemetry.gauge({"aspen_disk_full", "1 while this member's disk is full.", {}});
+      {"aspen_nospace_alarm", "1 while a NOSPACE alarm that a client raised is active."});
+  Gauge& disk_full = telemetry.gauge({"aspen_disk_full", "1 while this member's disk is full."});
   Gauge& corrupt =
       telemetry.gauge({"aspen_corrupt",
                        "1 while this member has a CORRUPT alarm: its data is damaged or "
-                       "differs from the other members' data.",
-                       {}});
+                       "differs from the other members' data."});
   Counter& repairs = telemetry.counter(
       {"aspen_state_repairs_total",
-       "Repairs that replaced this member's damaged state with another member's snapshot.",
-       {}});
+       "Repairs that replaced this member's damaged state with another member's snapshot."});
   Gauge& disk_lag = telemetry.gauge({"aspen_leader_disk_lag_seconds",
                                      "Time by which the leader's latest slow log write lagged a "
-                                     "quorum of followers; 0 if its disk is not slow.",
-                                     {}});
+                                     "quorum of followers; 0 if its disk is not slow."});
   Counter& slow_disk_transfers =
       telemetry.counter({"aspen_slow_disk_transfers_total",
-                         "Leadership transfers that this node started because its disk was slow.",
-                         {}});
-  Counter& leader_changes = telemetry.counter(
-      {"aspen_leader_changes_seen_total", "Leader changes seen by this node.", {}});
+                         "Leadership transfers that this node started because its disk was slow."});
+  Counter& leader_changes =
+      telemetry.counter({"aspen_leader_changes_seen_total", "Leader changes seen by this node."});
   Counter& proposals_committed = telemetry.counter(
-      {"aspen_proposals_committed_total", "Committed entries known to this node.", {}});
+      {"aspen_proposals_committed_total", "Committed entries known to this node."});
   Counter& proposals_applied =
-      telemetry.counter({"aspen_proposals_applied_total", "Entries applied by this node.", {}});
+      telemetry.counter({"aspen_proposals_applied_total", "Entries applied by this node."});
   Counter& stale_completions = telemetry.counter(
       {"aspen_stale_completions_total",
-       "Log and state completions dropped because they arrived after a replica restart.",
-       {}});
+       "Log and state completions dropped because they arrived after a replica restart."});
   Counter& proposals_failed =
       telemetry.counter({"aspen_proposals_failed_total",
-                         "Proposals from this node's clients that were refused or timed out.",
-                         {}});
+                         "Proposals from this node's clients that were refused or timed out."});
 };
 
 }  // namespace aspen::replica

@@ -11,8 +11,7 @@ inline constexpr Duration slow_read = std::chrono::milliseconds(100);
 
 [[nodiscard]] inline Counter& slow_reads_of(Telemetry& telemetry) {
   return telemetry.counter({"aspen_slow_reads_total",
-                            "Reads that took more than 100 ms, including time spent waiting.",
-                            {}});
+                            "Reads that took more than 100 ms, including time spent waiting."});
 }
 
 }  // namespace aspen::replica

@@ -11,18 +11,15 @@ void StandbyMetrics::update(const kv::State& state, WallTime now) {
   if (!state.standby) return;
   if (!gauges_) {
     gauges_.emplace(Gauges{
-        telemetry_.gauge({"aspen_standby", "1 if the cluster is a standby of another one.", {}}),
+        telemetry_.gauge({"aspen_standby", "1 if the cluster is a standby of another one."}),
         telemetry_.gauge({"aspen_standby_demoted",
-                          "1 if the cluster was demoted and has no new primary to follow yet.",
-                          {}}),
+                          "1 if the cluster was demoted and has no new primary to follow yet."}),
         telemetry_.gauge({"aspen_standby_lag_revisions",
-                          "Revisions that the source is known to have and the standby lacks.",
-                          {}}),
+                          "Revisions that the source is known to have and the standby lacks."}),
         telemetry_.gauge({"aspen_standby_lag_seconds",
-                          "Time since the standby last had all that the primary had.",
-                          {}}),
+                          "Time since the standby last had all that the primary had."}),
         telemetry_.gauge(
-            {"aspen_standby_copying", "1 while the standby's base copy is incomplete.", {}})});
+            {"aspen_standby_copying", "1 while the standby's base copy is incomplete."})});
   }
   const kv::StandbyLag lag = kv::lag_of(*state.standby, state.revision, now);
   ASPEN_ASSERT(lag.revisions >= 0);
@@ -38,7 +35,7 @@ void StandbyMetrics::update(const auth::FencesPtr& fences) {
   if (restoring_ == nullptr && fences == nullptr) return;
   if (restoring_ == nullptr)
     restoring_ = &telemetry_.gauge(
-        {"aspen_prefixes_restoring", "Key prefixes whose restore or move has not finished.", {}});
+        {"aspen_prefixes_restoring", "Key prefixes whose restore or move has not finished."});
   const auto count =
       fences == nullptr
           ? 0
