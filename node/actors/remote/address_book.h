@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <map>
 #include <vector>
 
@@ -41,18 +40,12 @@ class AddressBook {
     KnownActor known;
     std::uint32_t generation = 1;
   };
-  struct Before {
-    bool operator()(const actor::AnyRef& a, const actor::AnyRef& b) const noexcept {
-      if (a.target != b.target) return std::less<>()(a.target, b.target);
-      return a.generation < b.generation;
-    }
-  };
 
   const PeerId self_;
   mutable actor::ThreadLock lock_;
   std::deque<Slot> slots_;  // an id is a generation and a place in here
   std::vector<std::uint32_t> free_;
-  std::map<actor::AnyRef, std::uint64_t, Before> ids_;
+  std::map<actor::AnyRef, std::uint64_t> ids_;
   std::map<const void*, ActorAddress> distant_;
   std::vector<New> new_;
 };

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <compare>
 #include <cstdint>
 
 #include "node/actors/runtime/detail/mailbox.h"
@@ -79,7 +80,7 @@ class alignas(cache_line_bytes) Endpoint {
 struct Address {
   Endpoint* endpoint = nullptr;
   std::uint32_t generation = 0;
-  friend bool operator==(const Address&, const Address&) noexcept = default;
+  friend auto operator<=>(const Address&, const Address&) noexcept = default;
 };
 
 // What a Ref holds, without its protocol.
@@ -98,7 +99,7 @@ struct AnyRef {
     if (generation == 0) return {};
     return {static_cast<Endpoint*>(target), generation};
   }
-  friend bool operator==(const AnyRef&, const AnyRef&) noexcept = default;
+  friend auto operator<=>(const AnyRef&, const AnyRef&) noexcept = default;
 };
 
 }  // namespace aspen::actor

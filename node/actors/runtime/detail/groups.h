@@ -64,12 +64,6 @@ class Groups {
     std::map<std::string, std::uint64_t, std::less<>> joined;  // and the seat there
     std::set<std::string, std::less<>> watched;
   };
-  struct Before {
-    bool operator()(const AnyRef& a, const AnyRef& b) const noexcept {
-      if (a.target != b.target) return std::less<>()(a.target, b.target);
-      return a.generation < b.generation;
-    }
-  };
   using Table = std::map<std::string, Group, std::less<>>;
 
   [[nodiscard]] Result<void> admit(std::string_view group, const AnyRef& actor) const;
@@ -79,7 +73,7 @@ class Groups {
   void drop_if_unused(Table::iterator group);
 
   Table groups_;
-  std::map<AnyRef, Entry, Before> actors_;
+  std::map<AnyRef, Entry> actors_;
   std::uint64_t last_seat_ = 0;
 };
 

@@ -1,15 +1,8 @@
 #include "node/actors/runtime/detail/monitors.h"
 
-#include <functional>
-
 #include "node/base/assert.h"
 
 namespace aspen::actor {
-
-bool Monitors::Before::operator()(const Address& a, const Address& b) const noexcept {
-  if (a.endpoint != b.endpoint) return std::less<>()(a.endpoint, b.endpoint);
-  return a.generation < b.generation;
-}
 
 Monitors::~Monitors() {
   for (const auto& [target, notices] : notices_) {
@@ -20,7 +13,7 @@ Monitors::~Monitors() {
 bool Monitors::add(const Address& target, const Notice& notice) {
   ASPEN_ASSERT(notice.letter != nullptr);
   ASPEN_ASSERT(target.endpoint != nullptr);
-  std::set<Address, Before>& targets = watched_[notice.to];
+  std::set<Address>& targets = watched_[notice.to];
   if (targets.size() >= monitors_per_actor_max) return false;
   targets.insert(target);
   notices_[target].push_back(notice);

@@ -35,12 +35,8 @@ class Monitors {
   void forget(const Address& watcher) noexcept;
 
  private:
-  struct Before {
-    bool operator()(const Address& a, const Address& b) const noexcept;
-  };
-
-  std::map<Address, std::vector<Notice>, Before> notices_;        // by target
-  std::map<Address, std::set<Address, Before>, Before> watched_;  // by watcher
+  std::map<Address, std::vector<Notice>> notices_;  // by target
+  std::map<Address, std::set<Address>> watched_;    // by watcher
 };
 
 }  // namespace aspen::actor
