@@ -213,7 +213,7 @@ void Cell::interrupt(Error error) noexcept {
   fail(error);
 }
 
-Result<TimerId> Cell::arm(Instant at, Duration period, std::unique_ptr<TimerSource> source) {
+Result<TimerId> Cell::arm(Instant at, Duration period, TimerSource source) {
   ASPEN_ASSERT(at_home());
   const std::size_t own = cold_ == nullptr ? 0 : cold_->children.size() + 1;
   if (timers_ >= limits::actor_timers_max + own) {

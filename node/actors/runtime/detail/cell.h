@@ -232,8 +232,7 @@ class Cell final : public Endpoint {
   [[nodiscard]] Letter* close_ask(AskTable::Key key) noexcept;
   void count_late_answer() noexcept { late_answers_.add(); }
   // Possible errors: overloaded.
-  [[nodiscard]] Result<TimerId> arm(Instant at, Duration period,
-                                    std::unique_ptr<TimerSource> source);
+  [[nodiscard]] Result<TimerId> arm(Instant at, Duration period, TimerSource source);
   [[nodiscard]] TimerQueue& timers() noexcept;
   void timer_released() noexcept;  // the TimerQueue's
 

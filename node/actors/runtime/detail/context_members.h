@@ -129,32 +129,20 @@ struct Timed {
   static constexpr MessageType type{&run, &drop};
 };
 
-template <class A, class M>
-class TimedSource final : public TimerSource {
- public:
-  TimedSource(std::uint32_t generation, M message)
-      : generation_(generation), message_(std::move(message)) {}
-  Letter& make(TimerId id) noexcept override {
-    Letter& letter = make_letter(Timed<A, M>::type, Timed<A, M>{id, message_});
-    letter.generation = generation_;
-    letter.index = ProtocolOf<A>::template index_of<M>();
-    letter.order = order_of(priority_of<M>());
-    return letter;
-  }
-
- private:
-  std::uint32_t generation_;
-  M message_;
-};
-
 template <class A>
 template <class M>
 TimerHandle Context<A>::arm(Duration delay, Duration period, M message) const {
   static_assert(AcceptedBy<M, ProtocolOf<A>>, "the actor must accept the timer's message type");
   static_assert(!Request<M>, "this message cannot be a request: the reply would have no recipient");
-  const Result<TimerId> id = cell_.arm(
-      cell_.now() + delay, period,
-      std::make_unique<TimedSource<A, M>>(cell_.address().generation, std::move(message)));
+  auto source = [generation = cell_.address().generation,
+                 message = std::move(message)](TimerId fired) noexcept -> Letter& {
+    Letter& letter = make_letter(Timed<A, M>::type, Timed<A, M>{fired, message});
+    letter.generation = generation;
+    letter.index = ProtocolOf<A>::template index_of<M>();
+    letter.order = order_of(priority_of<M>());
+    return letter;
+  };
+  const Result<TimerId> id = cell_.arm(cell_.now() + delay, period, std::move(source));
   if (id) return TimerHandle(cell_.timers(), *id);
   cell_.fail(id.error());
   return {};

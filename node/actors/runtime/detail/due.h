@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "node/actors/runtime/detail/cell.h"
+#include "node/base/assert.h"
 
 namespace aspen::actor {
 
@@ -24,26 +25,16 @@ struct Due {
 };
 
 template <class C>
-class DueSource final : public TimerSource {
- public:
-  DueSource(std::uint32_t generation, C what) : generation_(generation), what_(what) {}
-  Letter& make(TimerId id) noexcept override {
-    Letter& letter = make_letter(Due<C>::type, Due<C>{id, what_});
-    letter.generation = generation_;
+TimerId Cell::arm_control(Instant at, C what) {
+  ASPEN_ASSERT(at_home());
+  const auto source = [its_generation = generation(), what](TimerId fired) noexcept -> Letter& {
+    Letter& letter = make_letter(Due<C>::type, Due<C>{fired, what});
+    letter.generation = its_generation;
     letter.order = C::order;
     return letter;
-  }
-
- private:
-  std::uint32_t generation_;
-  C what_;
-};
-
-template <class C>
-TimerId Cell::arm_control(Instant at, C what) {
+  };
   ++timers_;
-  return timers().arm({*this, at, Duration::zero()},
-                      std::make_unique<DueSource<C>>(generation(), what));
+  return timers().arm({*this, at, Duration::zero()}, source);
 }
 
 }  // namespace aspen::actor

@@ -62,7 +62,7 @@ void TimerQueue::insert(std::uint32_t slot) {
   sift_up(static_cast<std::uint32_t>(heap_.size() - 1));
 }
 
-TimerId TimerQueue::arm(const Plan& plan, std::unique_ptr<TimerSource> source) {
+TimerId TimerQueue::arm(const Plan& plan, TimerSource source) {
   ASPEN_ASSERT(source != nullptr);
   ASPEN_ASSERT(plan.period >= Duration::zero());
   if (free_.empty()) {
@@ -92,7 +92,7 @@ void TimerQueue::release(std::uint32_t number) noexcept {
   if (slot.position != none) remove(slot.position);
   slot.owner->timer_released();
   slot.owner = nullptr;
-  slot.source.reset();
+  slot.source = nullptr;
   if (++slot.generation == 0) slot.generation = 1;
   free_.push_back(number);
 }
@@ -135,7 +135,7 @@ bool TimerQueue::fire_one(Instant now) noexcept {
     if (slot.in_mailbox) return true;
   }
   slot.in_mailbox = true;
-  slot.owner->push(slot.source->make({number, slot.generation}));
+  slot.owner->push(slot.source(TimerId{number, slot.generation}));
   return true;
 }
 

@@ -5,7 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
+#include <functional>
 #include <vector>
 
 #include "node/actors/runtime/detail/mailbox.h"
@@ -19,13 +19,9 @@ struct TimerId {
   friend bool operator==(const TimerId&, const TimerId&) noexcept = default;
 };
 
-// What a fired timer puts into the mailbox.
-class TimerSource {
- public:
-  virtual ~TimerSource() = default;
-  // A letter for the timer's actor, its order and generation set.
-  [[nodiscard]] virtual Letter& make(TimerId id) noexcept = 0;
-};
+// Makes what a fired timer puts into the mailbox: a letter for the timer's actor, its order and
+// generation set.
+using TimerSource = std::move_only_function<Letter&(TimerId) noexcept>;
 
 class TimerQueue {
  public:
@@ -38,8 +34,8 @@ class TimerQueue {
     Instant at;
     Duration period;  // zero: once
   };
-  // `make(id)` gives a letter for the owner when the timer fires. Allocates when it grows.
-  [[nodiscard]] TimerId arm(const Plan& plan, std::unique_ptr<TimerSource> source);
+  // `source(id)` gives a letter for the owner when the timer fires. Allocates when it grows.
+  [[nodiscard]] TimerId arm(const Plan& plan, TimerSource source);
   // Does nothing if there is no such timer any more.
   void cancel(TimerId id) noexcept;
   void cancel_all(const Cell& owner) noexcept;
@@ -58,7 +54,7 @@ class TimerQueue {
   static constexpr std::uint32_t none = UINT32_MAX;
   struct Slot {
     Cell* owner = nullptr;
-    std::unique_ptr<TimerSource> source;
+    TimerSource source;
     Instant at;
     Duration period{};
     std::uint64_t sequence = 0;  // of equal instants the one armed first fires first
