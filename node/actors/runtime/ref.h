@@ -91,13 +91,7 @@ class RemoteAsk {
   }
 };
 template <class M>
-struct RemoteKind {
-  using Type = RemoteTell<M>;
-};
-template <Request M>
-struct RemoteKind<M> {
-  using Type = RemoteAsk<M>;
-};
+using RemoteKind = std::conditional_t<Request<M>, RemoteAsk<M>, RemoteTell<M>>;
 
 // What an actor on another node can be asked beside its messages. Any thread.
 class RemoteTarget {
@@ -125,9 +119,9 @@ class RemoteTarget {
 template <class P>
 class RemoteActor;
 template <class... M>
-class RemoteActor<Protocol<M...>> : public RemoteTarget, public RemoteKind<M>::Type... {
+class RemoteActor<Protocol<M...>> : public RemoteTarget, public RemoteKind<M>... {
  public:
-  using RemoteKind<M>::Type::send...;
+  using RemoteKind<M>::send...;
 };
 
 template <class P>
@@ -258,7 +252,7 @@ class Recipient {
       : actor_(actor.any()), index_(P::template index_of<M>()) {
     static_assert(AcceptedBy<M, P>, "the actor does not accept this message type");
     if (RemoteActor<P>* const remote = actor.remote_actor()) {
-      typename RemoteKind<M>::Type& link = *remote;
+      RemoteKind<M>& link = *remote;
       actor_.target = &link;
     }
   }
@@ -290,7 +284,7 @@ class Recipient {
     return aspen::fail(Code::not_found, "no such actor");
   }
   [[nodiscard]] auto& remote() const noexcept {
-    return *static_cast<typename RemoteKind<M>::Type*>(actor_.target);
+    return *static_cast<RemoteKind<M>*>(actor_.target);
   }
   // Consumes the payload only after the mailbox has admitted it.
   template <class Payload>

@@ -30,9 +30,6 @@ void guarded(Cell& cell, const F& run) noexcept {
 
 // ---- handlers
 
-template <class>
-inline constexpr bool handled = false;
-
 // Calls the handler that A has for M, in the form that its author chose.
 template <class A, class M>
 void call_handler(Cell& cell, M& message) {
@@ -43,7 +40,7 @@ void call_handler(Cell& cell, M& message) {
   } else if constexpr (requires { self.on(std::move(message)); }) {
     self.on(std::move(message));
   } else {
-    static_assert(handled<M>, "missing handler: void on(M) or void on(M, Context<A>&)");
+    static_assert(false, "missing handler: void on(M) or void on(M, Context<A>&)");
   }
 }
 
@@ -72,24 +69,15 @@ void call_handler(Cell& cell, Asked<M>& asked) {
   } else if constexpr (requires { self.on(std::move(asked.message)); }) {
     reply_with(asked.responder, [&] { return self.on(std::move(asked.message)); });
   } else {
-    static_assert(handled<M>,
+    static_assert(false,
                   "missing handler: Reply on(M), Reply on(M, Context<A>&) or "
                   "void on(M, Responder<Reply>, Context<A>&)");
   }
 }
 
-template <class M>
-struct Taken {
-  using Type = M;
-};
-template <Request M>
-struct Taken<M> {
-  using Type = Asked<M>;
-};
-
 template <class A, class M>
 void handle(Cell& cell, Letter& letter) noexcept {
-  auto& taken = payload<typename Taken<M>::Type>(letter);
+  auto& taken = payload<std::conditional_t<Request<M>, Asked<M>, M>>(letter);
   guarded(cell, [&] { call_handler<A>(cell, taken); });
   std::destroy_at(&taken);
 }
