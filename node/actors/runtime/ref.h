@@ -30,14 +30,13 @@ struct Asked {
 // How a message of an actor's protocol travels.
 template <class M>
 struct Travelling {
-  static void drop(Letter& letter, Code code) noexcept {
+  static void drop(Letter& letter, [[maybe_unused]] Code code) noexcept {
     if constexpr (Request<M>) {
       const bool full = code == Code::overloaded;
       payload<Asked<M>>(letter).responder.fail(
           Error{code, full ? "the actor's mailbox is full" : "the actor stopped"});
       std::destroy_at(&payload<Asked<M>>(letter));
     } else {
-      static_cast<void>(code);
       std::destroy_at(&payload<M>(letter));
     }
   }
@@ -74,8 +73,7 @@ class RemoteTell {
  public:
   virtual ~RemoteTell() = default;
   // Possible errors: overloaded, unavailable; the message is not consumed then.
-  virtual Result<void> send(M&& message) noexcept {
-    static_cast<void>(message);
+  virtual Result<void> send(M&&) noexcept {
     return aspen::fail(Code::unsupported, "this message cannot be sent to a remote actor");
   }
 };
@@ -84,9 +82,7 @@ class RemoteAsk {
  public:
   virtual ~RemoteAsk() = default;
   // As RemoteTell; on an error neither message nor responder is consumed.
-  virtual Result<void> send(M&& message, Responder<typename M::Reply>&& responder) noexcept {
-    static_cast<void>(message);
-    static_cast<void>(responder);
+  virtual Result<void> send(M&&, Responder<typename M::Reply>&&) noexcept {
     return aspen::fail(Code::unsupported, "this request cannot be sent to a remote actor");
   }
 };
@@ -102,14 +98,12 @@ class RemoteTarget {
   // Answers once: when the actor has ended for good, or at once if it has already; with an error
   // when its node is unreachable.
   // Possible errors: unsupported, overloaded; the responder is not consumed then.
-  virtual Result<void> await_end(Responder<void>&& responder) noexcept {
-    static_cast<void>(responder);
+  virtual Result<void> await_end(Responder<void>&&) noexcept {
     return aspen::fail(Code::unsupported, "this remote actor cannot be watched");
   }
   // Answers when messages that were refused as overloaded may be taken again, or with the error
   // that they would get. Possible errors: as await_end().
-  virtual Result<void> await_room(Responder<void>&& responder) noexcept {
-    static_cast<void>(responder);
+  virtual Result<void> await_room(Responder<void>&&) noexcept {
     return aspen::fail(Code::unsupported, "this remote actor does not support wait_for_capacity()");
   }
 };
@@ -128,13 +122,11 @@ template <class P>
 class Ref {
  public:
   Ref() noexcept = default;
-  explicit Ref(RemoteActor<P>& remote) noexcept : target_(&remote) {}
+  explicit Ref(RemoteActor<P>& remote) noexcept : actor_(&remote, 0) {}
   // The runtime's. Precondition: the actor's protocol is P.
-  explicit Ref(const Address& address) noexcept
-      : target_(address.endpoint), generation_(address.generation) {}
+  explicit Ref(const Address& address) noexcept : actor_(address) {}
   // Likewise.
-  explicit Ref(const AnyRef& actor) noexcept
-      : target_(actor.target), generation_(actor.generation) {}
+  explicit Ref(const AnyRef& actor) noexcept : actor_(actor) {}
 
   // Possible errors: overloaded (the mailbox is full), not_found (the actor has stopped, or the ref
   // is empty), and those of RemoteTell. On an error the message is not consumed.
@@ -142,7 +134,7 @@ class Ref {
   Result<void> tell(M&& message) const noexcept {
     using Message = std::remove_cvref_t<M>;
     static_assert(!Request<Message>, "send a request with context.ask() or ask_from_outside()");
-    if (generation_ == 0) return tell_remote(std::forward<M>(message));
+    if (actor_.generation == 0) return tell_remote(std::forward<M>(message));
     return send<Message>([&] { return Message(std::forward<M>(message)); });
   }
 
@@ -151,7 +143,7 @@ class Ref {
   Result<void> tell_as(Priority priority, M&& message) const noexcept {
     using Message = std::remove_cvref_t<M>;
     static_assert(!Request<Message>, "send a request with context.ask() or ask_from_outside()");
-    if (generation_ == 0) return tell_remote(std::forward<M>(message));
+    if (actor_.generation == 0) return tell_remote(std::forward<M>(message));
     return send<Message>([&] { return Message(std::forward<M>(message)); }, priority);
   }
 
@@ -162,9 +154,9 @@ class Ref {
     using Message = std::remove_cvref_t<M>;
     static_assert(std::is_same_v<T, typename Message::Reply>,
                   "the responder's type must match the request's Reply");
-    if (generation_ == 0) {
-      if (target_ == nullptr) return empty();
-      RemoteActor<P>& remote = *static_cast<RemoteActor<P>*>(target_);
+    if (actor_.generation == 0) {
+      if (actor_.target == nullptr) return empty();
+      RemoteActor<P>& remote = *static_cast<RemoteActor<P>*>(actor_.target);
       RemoteAsk<Message>& link = remote;
       if constexpr (std::is_lvalue_reference_v<M>) {
         return link.send(Message(message), std::move(responder));
@@ -189,25 +181,22 @@ class Ref {
     if (!sent) responder.fail(sent.error());  // NOLINT(bugprone-use-after-move)
   }
 
-  [[nodiscard]] explicit operator bool() const noexcept { return target_ != nullptr; }
-  [[nodiscard]] bool remote() const noexcept { return target_ != nullptr && generation_ == 0; }
+  [[nodiscard]] explicit operator bool() const noexcept { return actor_.target != nullptr; }
+  [[nodiscard]] bool remote() const noexcept { return actor_.remote(); }
   // The name of a remote actor's node. Empty for a local actor, and until that node is known here.
   [[nodiscard]] std::string node() const {
     const RemoteTarget* const actor = remote_actor();
     return actor == nullptr ? std::string() : actor->node_name();
   }
   // Meaningful for local actors only; empty for a remote one.
-  [[nodiscard]] Address address() const noexcept {
-    if (generation_ == 0) return {};
-    return {static_cast<Endpoint*>(target_), generation_};
-  }
-  [[nodiscard]] AnyRef any() const noexcept { return {target_, generation_}; }
+  [[nodiscard]] Address address() const noexcept { return actor_.address(); }
+  [[nodiscard]] AnyRef any() const noexcept { return actor_; }
   // Null for a local actor.
   [[nodiscard]] RemoteActor<P>* remote_actor() const noexcept {
-    return remote() ? static_cast<RemoteActor<P>*>(target_) : nullptr;
+    return remote() ? static_cast<RemoteActor<P>*>(actor_.target) : nullptr;
   }
   // Tells actors apart whose address is empty.
-  [[nodiscard]] const void* target() const noexcept { return target_; }
+  [[nodiscard]] const void* target() const noexcept { return actor_.target; }
   friend bool operator==(const Ref&, const Ref&) noexcept = default;
 
  private:
@@ -218,8 +207,8 @@ class Ref {
   template <class M>
   Result<void> tell_remote(M&& message) const noexcept {
     using Message = std::remove_cvref_t<M>;
-    if (target_ == nullptr) return empty();
-    RemoteActor<P>& remote = *static_cast<RemoteActor<P>*>(target_);
+    if (actor_.target == nullptr) return empty();
+    RemoteActor<P>& remote = *static_cast<RemoteActor<P>*>(actor_.target);
     RemoteTell<Message>& link = remote;
     if constexpr (std::is_lvalue_reference_v<M>) {
       return link.send(Message(message));
@@ -231,12 +220,11 @@ class Ref {
   // Takes the payload from `make` only after the mailbox has admitted it.
   template <class Message, class Make>
   Result<void> send(const Make& make, Priority priority = priority_of<Message>()) const noexcept {
-    return send_letter<Message>(Address{static_cast<Endpoint*>(target_), generation_},
+    return send_letter<Message>(Address{static_cast<Endpoint*>(actor_.target), actor_.generation},
                                 P::template index_of<Message>(), priority, make);
   }
 
-  void* target_ = nullptr;        // an Endpoint, or a RemoteActor<P> if the generation is 0
-  std::uint32_t generation_ = 0;  // of a local actor; never 0
+  AnyRef actor_;
 };
 static_assert(sizeof(Ref<Protocol<>>) == 16);
 

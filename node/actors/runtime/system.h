@@ -187,8 +187,7 @@ class System {
   // The root has ended; on its worker's thread.
   void root_ended(const std::optional<Error>& error) noexcept;
   // When a timer that is due at `at`, and then with this period, fires first.
-  [[nodiscard]] virtual Instant first_firing(Instant at, Duration period) const noexcept {
-    static_cast<void>(period);
+  [[nodiscard]] virtual Instant first_firing(Instant at, Duration /*period*/) const noexcept {
     return at;
   }
   // On a worker's thread, at each turn.
