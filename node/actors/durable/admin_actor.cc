@@ -27,11 +27,6 @@ bool is_pending_effect(const Mail& mail) {
   return mail.effect && mail.signature && !cancelled_signature(mail);
 }
 
-store::Get counting(store::Get range) {
-  range.count_only = true;
-  return range;
-}
-
 class Admin final : public actor::Actor<Admin, AdminProtocol> {
  public:
   using Ctx = actor::Context<Admin>;
@@ -310,7 +305,8 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
     std::vector<std::uint64_t Metrics::*> sums;
     const auto add = [&](std::uint64_t Metrics::*sum, store::Get range) {
       sums.push_back(sum);
-      txn.then.emplace_back(counting(std::move(range)));
+      range.count_only = true;
+      txn.then.emplace_back(std::move(range));
     };
     if (first == 0) add(&Metrics::dead_letters, all_below(layout().dead({})));
     for (std::size_t shard = first; shard < first + shards_at_once; ++shard) {

@@ -103,14 +103,11 @@ class Session final : public StreamSink {
   // Answers those calls that `picked` chooses.
   template <class F>
   void fail_calls(const Error& error, F picked) {
-    for (auto call = calls.begin(); call != calls.end();) {
-      if (!picked(call->second)) {
-        ++call;
-        continue;
-      }
-      call->second.responder.fail(error);
-      call = calls.erase(call);
-    }
+    std::erase_if(calls, [&](auto& call) {
+      if (!picked(call.second)) return false;
+      call.second.responder.fail(error);
+      return true;
+    });
   }
 
   PeerActors actors;

@@ -116,19 +116,15 @@ void Switchboard::on_linked(const PeerId& peer) {
   if (session == nullptr) return;
   session->set_name(acquaintances_.name_of(peer.id));
   session->on_linked();
-  add_busy(*session);
+  if (!std::ranges::contains(busy_, session)) busy_.push_back(session);
   if (std::erase(parted_, session) > 0) directory_.restore(*session);
-}
-
-void Switchboard::add_busy(Session& session) {
-  if (std::ranges::find(busy_, &session) == busy_.end()) busy_.push_back(&session);
 }
 
 void Switchboard::end_life(Session& session, Session::End end, const char* why) {
   session.end_life(end, why);
   if (end == Session::End::gone) {
     for (auto* const list : {&live_, &busy_, &parted_}) std::erase(*list, &session);
-  } else if (std::ranges::find(parted_, &session) == parted_.end()) {
+  } else if (!std::ranges::contains(parted_, &session)) {
     parted_.push_back(&session);
   }
 }
@@ -149,7 +145,7 @@ void Switchboard::reinstate_current_session(NodeId id) {
        ++at) {
     Session* const session = at->second.get();
     const bool current = acquaintances_.list_of(at->first) != nullptr;
-    if (!current || std::ranges::find(live_, session) != live_.end()) continue;
+    if (!current || std::ranges::contains(live_, session)) continue;
     live_.push_back(session);
     parted_.push_back(session);
   }
@@ -272,7 +268,7 @@ void Switchboard::stop() {
 
 void Switchboard::need(Session& session) {
   if (session.linked()) return;
-  if (std::ranges::find(busy_, &session) == busy_.end()) {
+  if (!std::ranges::contains(busy_, &session)) {
     busy_.push_back(&session);
     session.rest(now());
   }

@@ -115,7 +115,6 @@ class Switchboard final : public SessionOwner, public RefPort {
   void on_linked(const PeerId& peer);
   void on_unlinked(const cluster::NodeEvent& event);
   void on_refused(const cluster::NodeEvent& event, const std::string& name);
-  void add_busy(Session& session);
   void end_life(Session& session, Session::End end, const char* why);
   void check_session(Session& session, Duration failure_timeout);
   // Those whose node was heard of again need no link for that.

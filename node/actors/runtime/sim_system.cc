@@ -313,8 +313,7 @@ void SimSystem::run(std::size_t position, std::size_t limit) {
   }
   if (turns_left_ == 0 || --turns_left_ > 0) return;
   pause();
-  const std::function<void()> then = std::move(then_);
-  then_ = nullptr;
+  const std::function<void()> then = std::exchange(then_, nullptr);
   then();
 }
 

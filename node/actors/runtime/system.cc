@@ -419,8 +419,7 @@ std::vector<ActorStats> System::tree(SaturatedDuration recent) const {
     }
     show_hangs(at, lines);
   }
-  std::sort(lines.begin(), lines.end(),
-            [](const ActorStats& a, const ActorStats& b) { return a.id < b.id; });
+  std::ranges::sort(lines, {}, &ActorStats::id);
   ASPEN_ASSERT(lines.empty() || lines.front().id == root_id);
   ASPEN_ASSERT(lines.size() <= limits::actors_max);
   return lines;
@@ -518,10 +517,8 @@ Load& System::measure(const Cell& cell, std::size_t kinds) {
 
 Result<void> System::inspect(std::uint64_t id, std::function<void(Inspection&&)> take) {
   ASPEN_ASSERT(take != nullptr);
-  const Result<Address> address = find_actor(id);
-  if (!address) return tl::unexpected<Error>(address.error());
-  send_control(*address, control::Inspect{std::move(take)});
-  return {};
+  return find_actor(id).map(
+      [&take](const Address& to) { send_control(to, control::Inspect{std::move(take)}); });
 }
 
 std::vector<std::uint64_t> System::ids_of(const std::vector<Address>& actors) noexcept {
@@ -535,10 +532,7 @@ std::vector<std::uint64_t> System::ids_of(const std::vector<Address>& actors) no
 }
 
 Result<void> System::fail_actor(std::uint64_t id, const Error& error) {
-  const Result<Address> address = find_mortal(id);
-  if (!address) return tl::unexpected<Error>(address.error());
-  send_control(*address, control::Fail{error});
-  return {};
+  return find_mortal(id).map([&](const Address& to) { send_control(to, control::Fail{error}); });
 }
 
 Result<void> System::end_and_wait(const AnyRef& actor, Leaving how, Duration timeout) {
@@ -558,10 +552,7 @@ Result<void> System::end_and_wait(const AnyRef& actor, Leaving how, Duration tim
 }
 
 Result<void> System::stop_actor(std::uint64_t id) {
-  const Result<Address> address = find_mortal(id);
-  if (!address) return tl::unexpected<Error>(address.error());
-  send_control(*address, control::Quit{});
-  return {};
+  return find_mortal(id).map([](const Address& to) { send_control(to, control::Quit{}); });
 }
 
 }  // namespace aspen::actor
