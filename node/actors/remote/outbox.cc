@@ -28,23 +28,13 @@ void Outbox::commit(std::size_t from, Lane& lane) {
 }
 
 void Outbox::commit_alone(std::size_t from) {
-  ASPEN_ASSERT(from + entry_head_bytes <= text_.size());
-  if (large(from)) {
-    static_cast<void>(begin_large(from));
-  } else {
-    close_if_full();
-  }
+  Lane own;
+  commit(from, own);
 }
 
 void Outbox::commit_last(std::size_t from) {
-  ASPEN_ASSERT(from + entry_head_bytes <= text_.size());
-  if (large(from)) {
-    static_cast<void>(begin_large(from));
-  } else if (!large_.empty()) {
-    follow(large_.back(), from);
-  } else {
-    close_if_full();
-  }
+  Lane last{.behind = last_large_};
+  commit(from, last);
 }
 
 std::uint64_t Outbox::begin_large(std::size_t from) {

@@ -96,10 +96,10 @@ Result<void> Session::admit(const Distant& to, const MessageKind& kind) const no
 }
 
 template <class W>
-Result<std::size_t> Session::write_entry(const Written& head, const W& write) {
+Result<std::size_t> Session::write_entry(const EntryHead& head, const W& write) {
   std::string& text = outbox_.text();
   const std::size_t from = text.size();
-  const auto encoded_head = encode(EntryHead{0, head.kind, head.to, head.key});
+  const auto encoded_head = encode(head);
   text.append(encoded_head.data(), encoded_head.size());
   Encoder out(text, &owner_.refs(),
               head.kind == EntryKind::notice ? Format::positional : Format::named);
@@ -118,7 +118,7 @@ Result<std::size_t> Session::write_entry(const Written& head, const W& write) {
     return tl::unexpected<Error>(error);
   }
   const auto size = static_cast<std::uint32_t>(body_bytes);
-  std::memcpy(&text[from], &size, sizeof(size));
+  std::memcpy(&text[from], &size, sizeof(size));  // over head.body_bytes
   return from;
 }
 
@@ -128,7 +128,7 @@ Result<void> Session::tell(Distant& to, const MessageKind& kind, const void* mes
     const ThreadLockGuard guard(lock_);
     const Result<void> admitted = admit(to, kind);
     if (!admitted) return admitted;
-    const auto from = write_entry({EntryKind::tell, to.id, kind.key},
+    const auto from = write_entry({0, EntryKind::tell, to.id, kind.key},
                                   [&](Encoder& out) { write_message(out, kind, message); });
     if (!from) return tl::unexpected<Error>(from.error());
     outbox_.commit(*from, to.lane);
@@ -149,7 +149,7 @@ Result<void> Session::ask(Distant& to, const MessageKind& kind, const void* mess
     if (!asks_.make_room(ticked_, expired)) {
       return fail(Code::overloaded, "too many pending requests to the actor's node (limit 262144)");
     }
-    const auto from = write_entry({EntryKind::ask, to.id, kind.key}, [&](Encoder& out) {
+    const auto from = write_entry({0, EntryKind::ask, to.id, kind.key}, [&](Encoder& out) {
       out.number(std::uint64_t{0});
       write_message(out, kind, message);
     });
@@ -186,7 +186,7 @@ void Session::answer(const Caller& caller, void (*write)(Encoder&, const void*),
 // knows as much as without any.
 void Session::write_reply(std::uint64_t number, void (*write)(Encoder&, const void*),
                           const void* answer) {
-  const Written head{EntryKind::reply, number, 0};
+  const EntryHead head{.kind = EntryKind::reply, .to = number};
   static constexpr Error dropped{Code::connection_lost,
                                  "the reply was dropped: the send buffer is full"};
   Error error = dropped;
@@ -201,7 +201,7 @@ void Session::write_reply(std::uint64_t number, void (*write)(Encoder&, const vo
 }
 
 void Session::write_notice(const Notice& notice) {
-  const auto from = write_entry({EntryKind::notice, 0, 0},
+  const auto from = write_entry({.kind = EntryKind::notice},
                                 [&notice](Encoder& out) { remote::write(out, notice); });
   if (!from) return;  // a list longer than a message may be
   const bool flow = std::holds_alternative<Full>(notice) || std::holds_alternative<Roomy>(notice);

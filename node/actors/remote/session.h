@@ -182,14 +182,9 @@ class Session {
   // Under the lock.
   [[nodiscard]] Result<void> admit(const Distant& to) const noexcept;
   [[nodiscard]] Result<void> admit(const Distant& to, const MessageKind& kind) const noexcept;
-  struct Written {
-    EntryKind kind;
-    std::uint64_t to;
-    std::uint64_t key;
-  };
   // Gives where the entry begins. Nothing was written on an error.
   template <class W>
-  [[nodiscard]] Result<std::size_t> write_entry(const Written& head, const W& write);
+  [[nodiscard]] Result<std::size_t> write_entry(const EntryHead& head, const W& write);
   void write_reply(std::uint64_t number, void (*write)(Encoder&, const void*), const void* answer);
   void write_notice(const Notice& notice);
   [[nodiscard]] bool tell_owner() noexcept { return !std::exchange(told_, true); }
