@@ -9,8 +9,8 @@
 
 namespace aspen::ractor {
 
-void Output::varint(std::uint64_t v) {
-  protozero::add_varint_to_buffer(&out_, v);
+void append_varint(std::string& out, std::uint64_t v) {
+  protozero::add_varint_to_buffer(&out, v);
 }
 
 Input::Input(std::string_view& text) noexcept {

@@ -10,7 +10,7 @@
 //     }
 //   };
 //
-// and Size, Output and Input do the rest. Views lie in the input. Numbers of fields are below 16.
+// and Output and Input do the rest. Views lie in the input. Numbers of fields are below 16.
 // Pure; foreign bytes are hostile until parse() has accepted them.
 #pragma once
 
@@ -31,61 +31,26 @@ inline constexpr std::size_t list_entries_max = 1U << 18U;
   return static_cast<std::size_t>(70 - std::countl_zero(v | 1U)) / 7;
 }
 
-// What a message takes.
-class Size {
- public:
-  void number(unsigned /*field*/, std::uint64_t v) noexcept {
-    if (v != 0) bytes_ += 1 + varint_bytes(v);
-  }
-  void number(unsigned /*field*/, const std::optional<std::uint64_t>& v) noexcept {
-    if (v.has_value()) bytes_ += 1 + varint_bytes(*v);
-  }
-  void numbers(unsigned /*field*/, const std::vector<std::uint64_t>& all) noexcept {
-    if (!all.empty()) block(packed(all));
-  }
-  void bytes(unsigned /*field*/, std::string_view v) noexcept {
-    if (!v.empty()) block(v.size());
-  }
-  void bytes(unsigned /*field*/, const std::optional<std::string_view>& v) noexcept {
-    if (v.has_value()) block(v->size());
-  }
-  template <class T>
-  void text(unsigned field, const T& v) noexcept {
-    bytes(field, v);
-  }
-  template <class M>
-  void message(unsigned /*field*/, const M& message) noexcept {
-    block(of(message));
-  }
-  template <class M>
-  void list(unsigned field, const std::vector<M>& all) noexcept {
-    for (const M& each : all) message(field, each);
-  }
-
-  template <class M>
-  [[nodiscard]] static std::size_t of(const M& message) noexcept {
-    Size size;
-    M::fields(message, size);
-    return size.bytes_;
-  }
-  [[nodiscard]] static std::size_t packed(const std::vector<std::uint64_t>& all) noexcept {
-    std::size_t size_bytes = 0;
-    for (const std::uint64_t each : all) size_bytes += varint_bytes(each);
-    return size_bytes;
-  }
-
- private:
-  void block(std::size_t size_bytes) noexcept {
-    bytes_ += 1 + varint_bytes(size_bytes) + size_bytes;
-  }
-
-  std::size_t bytes_ = 0;
+// Takes the place of the string of an Output, to measure what would be appended.
+struct ByteCount {
+  std::size_t bytes = 0;
+  void append(std::string_view v) noexcept { bytes += v.size(); }
 };
 
+void append_varint(std::string& out, std::uint64_t v);
+inline void append_varint(ByteCount& out, std::uint64_t v) noexcept {
+  out.bytes += varint_bytes(v);
+}
+
+// What a message takes.
+template <class M>
+[[nodiscard]] std::size_t encoded_bytes(const M& message);
+
 // Appends a message. What has its default value is left out, as everybody does.
+template <class Sink>
 class Output {
  public:
-  explicit Output(std::string& out) noexcept : out_(out) {}
+  explicit Output(Sink& out) noexcept : out_(out) {}
 
   void number(unsigned field, std::uint64_t v) {
     if (v != 0) value(field, v);
@@ -95,7 +60,9 @@ class Output {
   }
   void numbers(unsigned field, const std::vector<std::uint64_t>& all) {
     if (all.empty()) return;
-    block(field, Size::packed(all));
+    ByteCount packed;
+    for (const std::uint64_t each : all) append_varint(packed, each);
+    block(field, packed.bytes);
     for (const std::uint64_t each : all) varint(each);
   }
   void bytes(unsigned field, std::string_view v) {
@@ -110,7 +77,7 @@ class Output {
   }
   template <class M>
   void message(unsigned field, const M& message) {
-    block(field, Size::of(message));
+    block(field, encoded_bytes(message));
     M::fields(message, *this);
   }
   template <class M>
@@ -132,10 +99,18 @@ class Output {
     block(field, v.size());
     out_.append(v);
   }
-  void varint(std::uint64_t v);
+  void varint(std::uint64_t v) { append_varint(out_, v); }
 
-  std::string& out_;
+  Sink& out_;
 };
+
+template <class M>
+std::size_t encoded_bytes(const M& message) {
+  ByteCount count;
+  Output output(count);
+  M::fields(message, output);
+  return count.bytes;
+}
 
 // One field of an input, which finds the member that it is for.
 class Input {

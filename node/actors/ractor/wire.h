@@ -236,7 +236,7 @@ void append_length(std::uint64_t size_bytes, std::string& out);
 
 template <class M>
 void append_frame(const M& message, std::string& out) {
-  const std::size_t message_bytes = Size::of(message);
+  const std::size_t message_bytes = encoded_bytes(message);
   const std::size_t part_bytes = 1 + varint_bytes(message_bytes) + message_bytes;
   append_length(1 + varint_bytes(part_bytes) + part_bytes, out);
   Output output(out);
