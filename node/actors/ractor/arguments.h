@@ -11,13 +11,13 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "node/actors/ractor/wire.h"
+#include "node/base/bytes.h"
 
 namespace aspen::ractor {
 
@@ -27,22 +27,13 @@ concept Number = std::integral<T> && !std::same_as<T, bool>;
 // The most significant byte first, as many as the type has.
 template <Number T>
 [[nodiscard]] std::string number_bytes(T v) {
-  std::string bytes(sizeof(T), '\0');
-  auto rest = static_cast<std::uint64_t>(v);
-  for (std::size_t i = sizeof(T); i > 0; --i, rest >>= 8U) {
-    bytes[i - 1] = static_cast<char>(rest & 0xffU);
-  }
-  return bytes;
+  return to_big_endian(static_cast<std::uint64_t>(v), sizeof(T));
 }
 // Nothing if they are not as many as the type has.
 template <Number T>
 [[nodiscard]] std::optional<T> number_of(std::string_view bytes) {
   if (bytes.size() != sizeof(T)) return std::nullopt;
-  std::uint64_t whole = 0;
-  for (const char byte : bytes) whole = (whole << 8U) | static_cast<unsigned char>(byte);
-  T v;
-  std::memcpy(&v, &whole, sizeof(T));
-  return v;
+  return static_cast<T>(from_big_endian(bytes));
 }
 
 class ArgumentWriter {

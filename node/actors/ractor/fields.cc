@@ -32,7 +32,7 @@ bool Input::is(unsigned field, Kind kind) noexcept {
 }
 
 bool Input::is_text() noexcept {
-  if (!is_utf8(bytes_)) fault_ = "string is not valid UTF-8";
+  if (!is_valid_utf8(bytes_)) fault_ = "string is not valid UTF-8";
   return fault_ == nullptr;
 }
 
@@ -51,10 +51,6 @@ void Input::numbers(unsigned field, std::vector<std::uint64_t>& all) {
   Reader in(bytes_);
   while (in.left() > 0 && has_room(all.size())) all.push_back(in.varint());
   if (!in.ok()) fault_ = "malformed protobuf";
-}
-
-bool is_utf8(std::string_view text) noexcept {
-  return is_valid_utf8(text);
 }
 
 }  // namespace aspen::ractor

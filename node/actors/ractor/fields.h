@@ -183,7 +183,4 @@ class Input {
   std::string_view bytes_;
 };
 
-// Whether it may stand where ractor wants a String.
-[[nodiscard]] bool is_utf8(std::string_view text) noexcept;
-
 }  // namespace aspen::ractor

@@ -5,6 +5,7 @@
 
 #include "node/actors/links/loopback.h"
 #include "node/base/assert.h"
+#include "node/base/utf8.h"
 #include "node/port/authenticator.h"
 
 namespace aspen::ractor {
@@ -17,7 +18,7 @@ constexpr std::size_t name_bytes_max = 255;
 constexpr std::size_t cookie_bytes_good = 16;
 
 bool is_name(std::string_view text) {
-  return !text.empty() && text.size() <= name_bytes_max && is_utf8(text);
+  return !text.empty() && text.size() <= name_bytes_max && is_valid_utf8(text);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "node/actors/ractor/node.h"
 #include "node/base/assert.h"
+#include "node/base/utf8.h"
 
 namespace aspen::ractor {
 
@@ -108,7 +109,7 @@ Result<Session*> Node::route(const ActorId& to, std::string_view variant,
     return fail(Code::not_found, "no such actor");
   }
   size_bytes += variant.size() + frame_head_bytes_max;
-  if (!is_utf8(variant) || size_bytes > options_.frame_bytes_max) {
+  if (!is_valid_utf8(variant) || size_bytes > options_.frame_bytes_max) {
     return fail(Code::invalid_argument, "the variant is not UTF-8, or the arguments are too large",
                 size_bytes);
   }

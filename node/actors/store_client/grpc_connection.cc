@@ -8,6 +8,7 @@
 #include <span>
 
 #include "node/base/assert.h"
+#include "node/base/bytes.h"
 
 namespace aspen::net {
 
@@ -191,10 +192,7 @@ bool GrpcConnection::on_data(CallId call, std::string_view bytes) {
   if (found == calls_.end() || !found->second.wanted) return true;
   std::string& received = found->second.received.append(bytes);
   while (received.size() >= grpc_prefix_bytes) {
-    std::size_t size = 0;
-    for (std::size_t i = 1; i < grpc_prefix_bytes; ++i) {
-      size = size << 8U | static_cast<std::uint8_t>(received[i]);
-    }
+    const std::size_t size = from_big_endian({received.data() + 1, grpc_prefix_bytes - 1});
     if (received.front() != 0 || size > grpc_reply_bytes_max) return false;
     if (received.size() < grpc_prefix_bytes + size) break;
     news_.emplace_back(call, received.substr(grpc_prefix_bytes, size));
