@@ -45,9 +45,8 @@ struct Connection {
 namespace {
 
 // From which host to which the bytes go that arrive at this end.
-std::pair<std::string, std::string> way_of(const Connection& connection, int to) {
-  return {connection.ends[static_cast<std::size_t>(1 - to)].host,
-          connection.ends[static_cast<std::size_t>(to)].host};
+std::pair<std::string, std::string> way_of(const Connection& connection, std::size_t to) {
+  return {connection.ends[1 - to].host, connection.ends[to].host};
 }
 
 }  // namespace
@@ -66,7 +65,7 @@ class SimListener final : public Listener {
 
 class SimStream final : public Stream {
  public:
-  SimStream(SimNetwork& network, std::shared_ptr<Connection> connection, int end)
+  SimStream(SimNetwork& network, std::shared_ptr<Connection> connection, std::size_t end)
       : network_(network), connection_(std::move(connection)), end_(end) {
     own().held = true;
   }
@@ -132,16 +131,12 @@ class SimStream final : public Stream {
   [[nodiscard]] std::string peer_address() const override { return other().address; }
 
  private:
-  [[nodiscard]] Connection::End& own() const {
-    return connection_->ends[static_cast<std::size_t>(end_)];
-  }
-  [[nodiscard]] Connection::End& other() const {
-    return connection_->ends[static_cast<std::size_t>(1 - end_)];
-  }
+  [[nodiscard]] Connection::End& own() const { return connection_->ends[end_]; }
+  [[nodiscard]] Connection::End& other() const { return connection_->ends[1 - end_]; }
 
   SimNetwork& network_;
   std::shared_ptr<Connection> connection_;
-  int end_;
+  std::size_t end_;
 };
 
 class SimTransport final : public Transport {
@@ -173,7 +168,7 @@ class SimTransport final : public Transport {
     connection->ends[0].address = host_ + ":" + std::to_string(++network_.next_port_);
     connection->ends[1].host = address.substr(0, colon);
     connection->ends[1].address = address;
-    auto stream = std::make_unique<SimStream>(network_, connection, 0);
+    auto stream = std::make_unique<SimStream>(network_, connection, 0U);
     network_.start(connection);
     return stream;
   }
@@ -200,7 +195,7 @@ Transport& SimNetwork::host(const std::string& name) {
   return *transport;
 }
 
-Duration SimNetwork::delay(const Connection& connection, int to) {
+Duration SimNetwork::delay(const Connection& connection, std::size_t to) {
   const Duration delay(static_cast<std::int64_t>(
       prng_.between(static_cast<std::uint64_t>(tuning_.delay_min.count()),
                     static_cast<std::uint64_t>(tuning_.delay_max.count()))));
@@ -221,7 +216,7 @@ void SimNetwork::corrupt_next(const std::string& from, const std::string& to) {
   corrupt_.insert({from, to});
 }
 
-void SimNetwork::corrupt(const Connection& connection, int to, std::string& bytes) {
+void SimNetwork::corrupt(const Connection& connection, std::size_t to, std::string& bytes) {
   if (corrupt_.empty() || bytes.empty() || corrupt_.erase(way_of(connection, to)) == 0) return;
   char& byte = bytes[prng_.below(bytes.size())];
   byte = static_cast<char>(byte ^ (1 << prng_.below(8)));
@@ -237,9 +232,9 @@ void SimNetwork::start(const std::shared_ptr<Connection>& connection) {
   send(connection, 1, call, {});
 }
 
-void SimNetwork::send(const std::shared_ptr<Connection>& connection, int to, int kind,
+void SimNetwork::send(const std::shared_ptr<Connection>& connection, std::size_t to, int kind,
                       std::string bytes) {
-  Connection::End& target = connection->ends[static_cast<std::size_t>(to)];
+  Connection::End& target = connection->ends[to];
   target.unread += bytes.size();
   std::string rest;
   if (bytes.size() > 1 && prng_.chance(1, tuning_.split_one_in)) {
@@ -254,15 +249,15 @@ void SimNetwork::send(const std::shared_ptr<Connection>& connection, int to, int
   if (!rest.empty()) enqueue(std::move(rest));
 }
 
-bool SimNetwork::blocked(const Connection& connection, int to) const {
+bool SimNetwork::blocked(const Connection& connection, std::size_t to) const {
   if (!blocked_.empty() && blocked_.contains(way_of(connection, to))) return true;
   const auto on_island = [&](const Connection::End& end) { return island_.contains(end.host); };
   return !island_.empty() && on_island(connection.ends[0]) != on_island(connection.ends[1]);
 }
 
 // Delays are drawn independently; what comes due delivers the oldest piece, so order holds.
-void SimNetwork::due(const std::shared_ptr<Connection>& connection, int to) {
-  Connection::End& target = connection->ends[static_cast<std::size_t>(to)];
+void SimNetwork::due(const std::shared_ptr<Connection>& connection, std::size_t to) {
+  Connection::End& target = connection->ends[to];
   if (blocked(*connection, to)) {
     ++target.due;
     return;
@@ -277,11 +272,11 @@ void SimNetwork::accept(const std::shared_ptr<Connection>& connection) {
   }
   connection->ends[1].connected = true;
   send(connection, 0, answer, {});
-  listener->second->on_accept(std::make_unique<SimStream>(*this, connection, 1));
+  listener->second->on_accept(std::make_unique<SimStream>(*this, connection, 1U));
 }
 
-void SimNetwork::deliver(const std::shared_ptr<Connection>& connection, int to) {
-  Connection::End& target = connection->ends[static_cast<std::size_t>(to)];
+void SimNetwork::deliver(const std::shared_ptr<Connection>& connection, std::size_t to) {
+  Connection::End& target = connection->ends[to];
   if (target.under_way.empty()) return;  // a cut took it
   Connection::Piece piece = std::move(target.under_way.front());
   target.under_way.pop_front();
@@ -310,9 +305,10 @@ void SimNetwork::deliver(const std::shared_ptr<Connection>& connection, int to) 
   if (tell && target.sink != nullptr) target.sink->on_ready();
 }
 
-void SimNetwork::notify_later(const std::shared_ptr<Connection>& connection, int end_number) {
+void SimNetwork::notify_later(const std::shared_ptr<Connection>& connection,
+                              std::size_t end_number) {
   schedule_(Duration::zero(), [connection, end_number] {
-    StreamSink* sink = connection->ends[static_cast<std::size_t>(end_number)].sink;
+    StreamSink* sink = connection->ends[end_number].sink;
     if (sink != nullptr) sink->on_ready();
   });
 }
@@ -324,11 +320,9 @@ void SimNetwork::cut(const std::string& a, const std::string& b) {
     const std::string& first = connection->ends[0].host;
     const std::string& second = connection->ends[1].host;
     if (!((first == a && second == b) || (first == b && second == a))) continue;
-    for (int to = 0; to < 2; ++to) {
-      Connection::End& target = connection->ends[static_cast<std::size_t>(to)];
-      const bool called = std::any_of(target.under_way.begin(), target.under_way.end(),
-                                      [](const auto& piece) { return piece.kind == call; });
-      if (called) continue;
+    for (std::size_t to = 0; to < 2; ++to) {
+      Connection::End& target = connection->ends[to];
+      if (std::ranges::contains(target.under_way, call, &Connection::Piece::kind)) continue;
       // Part of what was under way arrives: the cut falls into the middle of a frame.
       if (!target.under_way.empty() && target.under_way.front().kind == data) {
         std::string& bytes = target.under_way.front().bytes;
@@ -355,9 +349,9 @@ void SimNetwork::release() {
   for (const std::weak_ptr<Connection>& weak : live_) {
     const std::shared_ptr<Connection> connection = weak.lock();
     if (connection == nullptr) continue;
-    for (int end_number = 0; end_number < 2; ++end_number) {
+    for (std::size_t end_number = 0; end_number < 2; ++end_number) {
       if (blocked(*connection, end_number)) continue;
-      Connection::End& target = connection->ends[static_cast<std::size_t>(end_number)];
+      Connection::End& target = connection->ends[end_number];
       for (; target.due > 0; --target.due) {
         schedule_(delay(*connection, end_number),
                   [this, connection, end_number] { due(connection, end_number); });

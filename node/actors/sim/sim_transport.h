@@ -72,16 +72,17 @@ class SimNetwork {
   friend class SimListener;
 
   void start(const std::shared_ptr<Connection>& connection);
-  void send(const std::shared_ptr<Connection>& connection, int to, int kind, std::string bytes);
-  void due(const std::shared_ptr<Connection>& connection, int to);
-  void deliver(const std::shared_ptr<Connection>& connection, int to);
+  void send(const std::shared_ptr<Connection>& connection, std::size_t to, int kind,
+            std::string bytes);
+  void due(const std::shared_ptr<Connection>& connection, std::size_t to);
+  void deliver(const std::shared_ptr<Connection>& connection, std::size_t to);
   void accept(const std::shared_ptr<Connection>& connection);
-  void notify_later(const std::shared_ptr<Connection>& connection, int end);
-  [[nodiscard]] bool blocked(const Connection& connection, int to) const;
+  void notify_later(const std::shared_ptr<Connection>& connection, std::size_t end);
+  [[nodiscard]] bool blocked(const Connection& connection, std::size_t to) const;
   // What waited where nothing blocks it any more.
   void release();
-  [[nodiscard]] Duration delay(const Connection& connection, int to);
-  void corrupt(const Connection& connection, int to, std::string& bytes);
+  [[nodiscard]] Duration delay(const Connection& connection, std::size_t to);
+  void corrupt(const Connection& connection, std::size_t to, std::string& bytes);
 
   Schedule schedule_;
   Prng prng_;
