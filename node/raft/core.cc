@@ -157,22 +157,15 @@ void Core::State::on(Received& received) {
 void Core::State::on(Propose& propose) {
   ASPEN_ASSERT(propose.request.value != 0);
   ASPEN_ASSERT(propose.kind == EntryKind::command);
-  Completion refused{propose.request, Outcome::refused, LogId{}, Code::ok, leader};
+  if (propose.payload.size() > limits::entry_bytes_max) {
+    return refuse(propose.request, Code::invalid_argument);
+  }
+  if (role != RoleState::leader) return refuse_elsewhere(propose.request);
+  if (handover) return refuse(propose.request, Refusal::transferring);
   Entry entry{LogId{term(), log.last().index + 1}, propose.kind, std::move(propose.payload)};
   const std::uint64_t size_bytes = entry.size_bytes();
-  if (entry.payload.size() > limits::entry_bytes_max) {
-    refused.reason = Code::invalid_argument;
-  } else if (role != RoleState::leader) {
-    refused.reason = leader ? Code::not_leader : Code::no_leader;
-  } else if (handover) {
-    refused.refusal = Refusal::transferring;
-    refused.reason = error_of(refused.refusal).code;
-  } else if (uncommitted_bytes > 0 && uncommitted_bytes + size_bytes > tuning.uncommitted_bytes) {
-    refused.reason = Code::overloaded;
-  }
-  if (refused.reason != Code::ok) {
-    completions.push_back(refused);
-    return;
+  if (uncommitted_bytes > 0 && uncommitted_bytes + size_bytes > tuning.uncommitted_bytes) {
+    return refuse(propose.request, Code::overloaded);
   }
   proposals.push_back({propose.request, entry.id, size_bytes});
   uncommitted_bytes += size_bytes;

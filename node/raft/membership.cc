@@ -48,18 +48,19 @@ Error error_of(Refusal refusal) noexcept {
   ASPEN_UNREACHABLE();
 }
 
-void Core::State::refuse(RequestId request, Refusal refusal) {
+void Core::State::refuse(RequestId request, Code reason, Refusal refusal) {
   ASPEN_ASSERT(request.value != 0);
-  ASPEN_ASSERT(refusal != Refusal::none);
-  const Code reason = error_of(refusal).code;
   completions.push_back({request, Outcome::refused, LogId{}, reason, leader, refusal});
 }
 
+void Core::State::refuse(RequestId request, Refusal refusal) {
+  ASPEN_ASSERT(refusal != Refusal::none);
+  refuse(request, error_of(refusal).code, refusal);
+}
+
 void Core::State::refuse_elsewhere(RequestId request) {
-  ASPEN_ASSERT(request.value != 0);
   ASPEN_ASSERT(role != RoleState::leader);
-  const Code reason = leader ? Code::not_leader : Code::no_leader;
-  completions.push_back({request, Outcome::refused, LogId{}, reason, leader, Refusal::none});
+  refuse(request, leader ? Code::not_leader : Code::no_leader);
 }
 
 // ---- what is in force

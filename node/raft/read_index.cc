@@ -9,23 +9,18 @@
 
 namespace aspen::raft {
 
-void Core::State::refuse_read(RequestId request, Code reason) {
-  ASPEN_ASSERT(request.value != 0);
-  completions.push_back({request, Outcome::refused, LogId{}, reason, leader});
-}
-
 void Core::State::on(const Read& read) {
   ASPEN_ASSERT(read.request.value != 0);
   const std::size_t waiting =
       role == RoleState::leader ? leader_reads.size() : follower_reads.size();
   if (waiting >= limits::reads_pending_max) {
-    refuse_read(read.request, Code::overloaded);
+    refuse(read.request, Code::overloaded);
   } else if (role == RoleState::leader) {
     leader_reads.push_back({ReadId(), read.request, self, 0});
   } else if (leader) {
     follower_reads.push_back({read.request, 0, 0});
   } else {
-    refuse_read(read.request, Code::no_leader);
+    refuse(read.request, Code::no_leader);
   }
 }
 
@@ -125,7 +120,7 @@ void Core::State::end_leader_reads() {
 void Core::State::end_follower_reads(Code reason) {
   ASPEN_ASSERT(role != RoleState::leader);
   for (; !follower_reads.empty(); follower_reads.pop_front()) {
-    refuse_read(follower_reads.front().request, reason);
+    refuse(follower_reads.front().request, reason);
   }
   ASPEN_ASSERT(follower_reads.empty());
 }
@@ -148,7 +143,7 @@ void Core::State::tick_follower_reads() {
     if (read.context != 0 && read.age_ticks % tuning.heartbeat_ticks == 0) repeat = true;
   }
   while (!follower_reads.empty() && follower_reads.front().age_ticks >= oldest) {
-    refuse_read(follower_reads.front().request, Code::no_leader);
+    refuse(follower_reads.front().request, Code::no_leader);
     follower_reads.pop_front();
   }
   if (!repeat || follower_reads.empty() || !leader) return;
@@ -184,7 +179,7 @@ void Core::State::on_message(const PeerId& from, const ReadIndexReply& m) {
     if (m.granted) {
       grants.push_back({request, m.index});
     } else {
-      refuse_read(request, Code::not_leader);
+      refuse(request, Code::not_leader);
     }
     follower_reads.pop_front();
   }

@@ -287,8 +287,6 @@ struct Core::State {
   void flush_acknowledgement();
 
   // ---- read_index.cc
-  // The end of a read that is not granted.
-  void refuse_read(RequestId request, Code reason);
   // All reads that have no round yet share one, if there is room for it.
   void open_round();
   // Chooses who has to answer the round that opens.
@@ -307,6 +305,8 @@ struct Core::State {
   void on_message(const PeerId& from, const ReadIndexReply& m);
 
   // ---- membership.cc
+  // The end of a request that is not granted.
+  void refuse(RequestId request, Code reason, Refusal refusal = Refusal::none);
   void refuse(RequestId request, Refusal refusal);
   // Not the leader.
   void refuse_elsewhere(RequestId request);
