@@ -13,12 +13,6 @@ namespace aspen::raft {
 
 namespace {
 const Config no_config;
-
-template <class T>
-Result<void> check_range(T value, T low, T high, const char* what) noexcept {
-  if (value < low || value > high) return fail(Code::invalid_argument, what, value);
-  return {};
-}
 }  // namespace
 
 Result<void> Tuning::validate() const noexcept {
@@ -41,9 +35,8 @@ Result<void> Tuning::validate() const noexcept {
       {keep_entries, 1, std::uint64_t{1} << 62U, "keep_entries: 1 to 2^62"},
       {promotion_lag, 0, 1'000'000'000, "promotion_lag: 0 to 1,000,000,000"},
   };
-  for (const Range& range : ranges) {
-    const auto checked = check_range(range.value, range.low, range.high, range.what);
-    if (!checked) return checked;
+  for (const auto& [value, low, high, what] : ranges) {
+    if (value < low || value > high) return fail(Code::invalid_argument, what, value);
   }
   return {};
 }

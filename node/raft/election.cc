@@ -116,9 +116,7 @@ void Core::State::ask_for_votes() {
   for (const Member& member : config().members) {
     const NodeId id = member.peer.id;
     if (id == self.id || !quorum.contains(id)) continue;
-    const auto answered = std::find_if(ballots.begin(), ballots.end(),
-                                       [id](const Ballot& ballot) { return ballot.voter == id; });
-    if (answered != ballots.end()) continue;
+    if (std::ranges::contains(ballots, id, &Ballot::voter)) continue;
     if (role == RoleState::pre_candidate) {
       send(member.peer, PreVote{Term(term().value + 1), log.last()}, after_hard_state());
     } else {
@@ -132,9 +130,7 @@ void Core::State::ask_for_votes() {
 // Only the first answer of a voter counts.
 void Core::State::count_ballot(NodeId voter, bool granted) {
   ASPEN_ASSERT(role == RoleState::pre_candidate || role == RoleState::candidate);
-  for (const Ballot& ballot : ballots) {
-    if (ballot.voter == voter) return;
-  }
+  if (std::ranges::contains(ballots, voter, &Ballot::voter)) return;
   if (!quorum.contains(voter)) return;
   ballots.push_back({voter, granted});
   ASPEN_ASSERT(ballots.size() <= quorum.size());

@@ -23,9 +23,7 @@ const TermRun& LogView::run_at(Index index) const noexcept {
   ASPEN_ASSERT(index > purged_.index);
   ASPEN_ASSERT(index <= last_);
   if (runs_.back().from <= index) return runs_.back();
-  const auto after =
-      std::upper_bound(runs_.begin(), runs_.end(), index,
-                       [](Index wanted, const TermRun& run) { return wanted < run.from; });
+  const auto after = std::ranges::upper_bound(runs_, index, {}, &TermRun::from);
   ASPEN_ASSERT(after != runs_.begin());
   return *std::prev(after);
 }
