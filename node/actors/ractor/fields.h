@@ -126,17 +126,9 @@ class Input {
   [[nodiscard]] Kind kind() const noexcept { return kind_; }
   [[nodiscard]] std::string_view content() const noexcept { return bytes_; }
 
-  void number(unsigned field, std::uint64_t& v) noexcept {
-    if (is(field, Kind::varint)) v = number_;
-  }
-  void number(unsigned field, std::uint32_t& v) noexcept {
-    if (is(field, Kind::varint)) v = static_cast<std::uint32_t>(number_);
-  }
-  void number(unsigned field, bool& v) noexcept {
-    if (is(field, Kind::varint)) v = number_ != 0;
-  }
-  void number(unsigned field, std::optional<std::uint64_t>& v) noexcept {
-    if (is(field, Kind::varint)) v = number_;
+  template <class T>
+  void number(unsigned field, T& v) noexcept {
+    if (is(field, Kind::varint)) v = static_cast<T>(number_);
   }
   // Packed, or one by one.
   void numbers(unsigned field, std::vector<std::uint64_t>& all);
