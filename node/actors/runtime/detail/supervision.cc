@@ -16,10 +16,7 @@ const ChildOptions& KeptOptions::defaults() noexcept {
 bool RestartWindow::admit(Instant now, const ChildOptions& options) {
   ASPEN_ASSERT(options.restarts_max <= limits::restarts_in_window_max);
   ASPEN_ASSERT(restarts_.empty() || restarts_.back() <= now);
-  const auto first_inside = std::find_if(restarts_.begin(), restarts_.end(), [&](Instant at) {
-    return now - at < options.restart_window;
-  });
-  restarts_.erase(restarts_.begin(), first_inside);
+  std::erase_if(restarts_, [&](Instant at) { return now - at >= options.restart_window; });
   if (restarts_.size() >= options.restarts_max) return false;
   restarts_.push_back(now);
   return true;
