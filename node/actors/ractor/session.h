@@ -103,11 +103,14 @@ class Session final : public StreamSink {
   // Answers those calls that `picked` chooses.
   template <class F>
   void fail_calls(const Error& error, F picked) {
-    std::erase_if(calls, [&](auto& call) {
-      if (!picked(call.second)) return false;
-      call.second.responder.fail(error);
-      return true;
-    });
+    for (auto call = calls.begin(); call != calls.end();) {
+      if (!picked(call->second)) {
+        ++call;
+        continue;
+      }
+      call->second.responder.fail(error);
+      call = calls.erase(call);
+    }
   }
 
   PeerActors actors;

@@ -107,12 +107,15 @@ void CallLoop::check(Link& link, Instant now) {
 // Its writes may still be answered. Everything else starts again elsewhere.
 void CallLoop::retire(Link& link, const Error& why, Instant now) {
   if (std::exchange(link.retired, true)) return;
-  std::erase_if(link.calls, [&](auto& call) {
-    if (!repeatable(call.second.request)) return false;
-    link.connection->forget(call.first, true);
-    waiting_.push_back(std::move(call.second));
-    return true;
-  });
+  for (auto call = link.calls.begin(); call != link.calls.end();) {
+    if (!repeatable(call->second.request)) {
+      ++call;
+      continue;
+    }
+    link.connection->forget(call->first, true);
+    waiting_.push_back(std::move(call->second));
+    call = link.calls.erase(call);
+  }
   note_failure(why, now);
 }
 
