@@ -28,7 +28,7 @@ DECLARES = {
     "exception": "exception",
     "filesystem": "filesystem",
     "fstream": "fstream getline ifstream ios ofstream streamoff",
-    "functional": "equal_to function hash less ref",
+    "functional": "equal_to function hash less move_only_function ref",
     "future": "future promise",
     "initializer_list": "initializer_list",
     "iosfwd": "istream ostream",
