@@ -15,6 +15,7 @@
 #pragma once
 
 #include <bit>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -77,8 +78,13 @@ class Output {
   }
   template <class M>
   void message(unsigned field, const M& message) {
-    block(field, encoded_bytes(message));
-    M::fields(message, *this);
+    const std::size_t size_bytes = encoded_bytes(message);
+    block(field, size_bytes);
+    if constexpr (std::same_as<Sink, ByteCount>) {
+      out_.bytes += size_bytes;
+    } else {
+      M::fields(message, *this);
+    }
   }
   template <class M>
   void list(unsigned field, const std::vector<M>& all) {

@@ -20,9 +20,10 @@ void add_read(const std::string& key, const std::string& end, KeyAccesses& out) 
                  key.substr(0, observed_key_bytes_max), end.substr(0, observed_key_bytes_max)});
 }
 
-void add_accesses(const std::monostate&, KeyAccesses&) {}
-
 }  // namespace
+
+// Beside its overloads: in the unnamed namespace it would hide them from the rest of a unity build.
+static void add_accesses(const std::monostate&, KeyAccesses&) {}
 
 void add_accesses(const kv::RangeRequest& request, KeyAccesses& out) {
   add_read(request.key, request.range_end, out);
