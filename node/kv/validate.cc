@@ -67,7 +67,8 @@ Result<void> check_txn(const TxnRequest& request, std::size_t operations_max, st
 class Cover {
  public:
   void add(const DeleteRangeRequest& request) {
-    add(request.key, request.range_end.empty() ? request.key + '\0' : request.range_end);
+    if (request.range_end.empty()) return add(request.key, request.key + '\0');
+    add(request.key, request.range_end);
   }
   void add(const Cover& other) {
     for (const auto& [begin, end] : other.intervals_) add(begin, end);
