@@ -83,7 +83,7 @@ bool Session::disconnected() const {
 Result<void> Session::admit(const Distant& to) const noexcept {
   if (refusal_.code != Code::ok) return tl::unexpected<Error>(refusal_);
   if (to.ended) return fail(Code::not_found, "no such actor");
-  if (to.full) return fail(Code::overloaded, "the actor's mailbox is full");
+  if (to.full) return tl::unexpected<Error>(actor::error_mailbox_full);
   if (outbox_.held_bytes() + parked_there_bytes_ >= limits_.waiting_bytes_max) {
     return tl::unexpected(buffer_full_);
   }

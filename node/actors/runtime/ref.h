@@ -27,14 +27,16 @@ struct Asked {
   Responder<typename M::Reply> responder;
 };
 
+// Constant, so that overload costs no allocation.
+inline constexpr Error error_mailbox_full{Code::overloaded, "the actor's mailbox is full"};
+
 // How a message of an actor's protocol travels.
 template <class M>
 struct Travelling {
   static void drop(Letter& letter, [[maybe_unused]] Code code) noexcept {
     if constexpr (Request<M>) {
-      const bool full = code == Code::overloaded;
       payload<Asked<M>>(letter).responder.fail(
-          Error{code, full ? "the actor's mailbox is full" : "the actor stopped"});
+          code == Code::overloaded ? error_mailbox_full : Error{code, "the actor stopped"});
       std::destroy_at(&payload<Asked<M>>(letter));
     } else {
       std::destroy_at(&payload<M>(letter));
@@ -55,8 +57,7 @@ Result<void> send_letter(const Address& to, std::uint16_t index, Priority priori
   if (admission == Admission::closed) return fail(Code::not_found, "no such actor");
   if (admission == Admission::full) {
     endpoint.count_refused();
-    static constexpr auto full = Error{Code::overloaded, "the actor's mailbox is full"};
-    return tl::unexpected<Error>(full);
+    return tl::unexpected<Error>(error_mailbox_full);
   }
   Letter& letter = make_letter(Travelling<Message>::type, make());
   letter.generation = to.generation;
