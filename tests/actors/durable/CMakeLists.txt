@@ -16,3 +16,5 @@ aspen_program(durable-bank SOURCES bank_node.cc
 target_compile_options(durable-bank PRIVATE -O1 -g0)
 aspen_python_test(durable_processes_test LABEL interop EXTENDED SCRIPT processes_test.py
                   NEEDS aspen-node aspenctl durable-bank contract_tests booking store-client)
+aspen_python_test(durable_other_build_test LABEL interop EXTENDED SCRIPT other_build_test.py
+                  NEEDS aspen-node aspenctl durable-bank booking)

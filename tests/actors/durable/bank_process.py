@@ -8,8 +8,8 @@ from cluster import Cluster, EtcdCluster, wait_until  # noqa: E402, F401
 from ports import free_ports  # noqa: E402
 
 
-def program(name):
-    return os.path.join(os.environ["ASPEN_BIN"], name)
+def program(name, folder=None):
+    return os.path.join(folder or os.environ["ASPEN_BIN"], name)
 
 
 def addresses(count):
@@ -19,8 +19,9 @@ def addresses(count):
 class Bank:
     """Options are the program's arguments; a list repeats one. It ends when its input does."""
 
-    def __init__(self, log=None, **options):
+    def __init__(self, log=None, build=None, **options):
         self.log = log
+        self.build = build
         self.options = options
         self.start()
 
@@ -33,7 +34,7 @@ class Bank:
     def start(self):
         words = [f"{name}={value}" for name, values in self.options.items()
                  for value in (values if isinstance(values, list) else [values])]
-        self.process = subprocess.Popen([program("durable-bank"), *words], text=True,
+        self.process = subprocess.Popen([program("durable-bank", self.build), *words], text=True,
                                         stderr=self.log,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 

@@ -48,7 +48,7 @@ class Tellers:
             thread.join()
 
 
-class ProcessesTest(unittest.TestCase):
+class BankTestCase(unittest.TestCase):
     def cluster(self, nodes, **options):
         cluster = self.enterContext(Cluster.formed(nodes, **options))
         return cluster
@@ -74,6 +74,8 @@ class ProcessesTest(unittest.TestCase):
         self.assertEqual(sum(int(row[0]) for row in rows), deposited)
         self.assertEqual({row[1] for row in rows}, {"0"}, "posts keep their order")
 
+
+class ProcessesTest(BankTestCase):
     def test_the_bank_survives_kills_of_hosts_and_of_the_leader(self):
         cluster = self.cluster(3)
         places = addresses(6)
