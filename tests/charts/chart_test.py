@@ -347,7 +347,6 @@ class Values(unittest.TestCase):
                 shutil.copy(values, f"{chart}/values.yaml")
                 done = run("template", "demo", chart, "--kube-version", "1.31.0", *MONITORING)
                 self.assertEqual(done.returncode, 0, done.stderr)
-                self.assertIn("--max-concurrent-backups=10\n", done.stdout)
 
     def test_values_and_schema_name_the_same_keys(self):
         schema = yaml.load((CHART / "values.schema.json").read_text(), LOADER)

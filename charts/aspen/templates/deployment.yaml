@@ -50,7 +50,7 @@ spec:
         - --listen-http=[::]:8080
         - --namespace=$(POD_NAMESPACE)
         - --ca-grace={{ .Values.ca.grace }}
-        - --max-concurrent-backups={{ .Values.maxConcurrentBackups | default 10 | int64 }}
+        - --max-concurrent-backups={{ .Values.maxConcurrentBackups | int64 }}
         - --pod-user={{ include "aspen.podUser" . }}
         - --log-format={{ .Values.log.format }}
         - --log-level={{ .Values.log.level }}
