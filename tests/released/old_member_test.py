@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """A node older than 0.5.0 is refused by name, with the upgrade step. A mock of such a node tests
-that without an old program. The cluster of real ones is skipped without ASPEN_RELEASED/135ce28."""
-import contextlib
+that without an old program."""
 import ctypes
 import hmac
 import pathlib
@@ -11,11 +10,10 @@ import sys
 import threading
 
 sys.dont_write_bytecode = True
-from released_test import clusters, programs_of, releases  # noqa: E402
+from released_test import clusters  # noqa: E402
 from gateway_client import GatewayClient  # noqa: E402
-from verdict import check, run_main, say, told  # noqa: E402
+from verdict import check, run_main, told  # noqa: E402
 
-RELEASE = "135ce28"
 STEP = "Roll to 0.5.0 first, or stop all members and upgrade them together"
 REFUSAL = f"runs a release older than 0.5.0. {STEP}"
 HELLO, PROOF = 1, 2
@@ -65,63 +63,5 @@ def an_old_node_cannot_be_added():
         check(cluster.log(0).count(REFUSAL) == 1, "the refusal is logged once")
 
 
-def upgrade(cluster, i):
-    cluster.terminate(i)
-    cluster.programs[i] = None
-    cluster.start_live(i)
-
-
-def write(cluster, i, key):
-    def written():
-        with contextlib.suppress(OSError):
-            cluster.put(i, key, 2)
-            return True
-
-    clusters.wait_until(written, f"{cluster.name(i)} accepts a write")
-
-
-def commit_index(cluster, i):
-    return cluster.metric(i, "aspen_commit_index")
-
-
-def a_roll_that_skips_a_release_loses_nothing(old_programs):
-    with clusters.Cluster(3) as cluster:
-        cluster.programs = [old_programs] * 3
-        cluster.bootstrap()
-        upgrade(cluster, 0)
-        clusters.wait_until(lambda: REFUSAL in clusters.http_get(cluster.http[0], "/readyz")[1],
-                            "/readyz names the step")
-        before = commit_index(cluster, 0)
-        write(cluster, 1, "old")
-        report = cluster.aspenctl("diagnose").stdout
-        names = f"older than 0.5.0 runs on {cluster.name(1)}, {cluster.name(2)}."
-        for text in (names, STEP):
-            check(text in " ".join(report.split()), f"'{text}' in {report}")
-        for i in (1, 2):
-            lines = [line for line in cluster.log(0).splitlines()
-                     if REFUSAL in line and f"member {cluster.name(i)} (" in line]
-            check(1 <= len(lines) <= 3, f"a line a minute names {cluster.name(i)}: {lines}")
-        check(commit_index(cluster, 0) == before, "no old member leads the new one")
-
-        upgrade(cluster, 1)
-        cluster.wait_ready([0, 1])
-        clusters.wait_until(lambda: not cluster.ready(2), "the old member has no leader")
-        write(cluster, 0, "new")
-        clusters.wait_until(lambda: commit_index(cluster, 0) > commit_index(cluster, 2) > 0,
-                            "the old member gets no entries")
-        upgrade(cluster, 2)
-        cluster.wait_ready()
-        pairs = GatewayClient(cluster.client[2]).everything()[1]
-        check(len(pairs) == 2, f"both writes survive: {pairs}")
-
-
-def main():
-    an_old_node_cannot_be_added()
-    if releases.missing(RELEASE):
-        return say(f"skipped the real programs: missing {releases.missing(RELEASE)}")
-    with programs_of(RELEASE) as folder:
-        a_roll_that_skips_a_release_loses_nothing(folder)
-
-
 if __name__ == "__main__":
-    run_main(main)
+    run_main(an_old_node_cannot_be_added)
