@@ -14,7 +14,6 @@
 #include "node/net/tls/hmac_authenticator.h"
 #include "node/platform/posix/clock.h"
 #include "node/platform/posix/entropy.h"
-#include "tests/actors/links/remote_ref.h"
 #include "tests/support/ports.h"
 
 namespace aspen::bench {
@@ -39,15 +38,11 @@ Parcel make_parcel(std::uint64_t number, std::size_t payload_bytes) {
   return {number, payload.finish()};
 }
 
-Bytes encode_parcel(const Parcel& parcel) {
-  return parcel.payload;
-}
-
-Result<Parcel> decode_parcel(const PeerId&, GroupId, const Bytes& payload) {
-  Parcel parcel{0, payload};
-  if (payload.size() < sizeof(parcel.number)) return fail(Code::invalid_argument, "a short parcel");
-  std::memcpy(&parcel.number, payload.data(), sizeof(parcel.number));
-  return parcel;
+Parcel decode_parcel(Bytes payload) {
+  std::uint64_t number = 0;
+  check(payload.size() >= sizeof(number), "a parcel's size");
+  std::memcpy(&number, payload.data(), sizeof(number));
+  return {number, std::move(payload)};
 }
 
 // ---- two nodes
@@ -61,8 +56,6 @@ class RemoteNode {
               .peer_address = address,
               .client_addresses = {}};
     memory_.identity = {ClusterId(0xc1), member.peer, member.name};
-    memory_.named_handlers[parcel_cast] =
-        cluster::delivers_to<ParcelProtocol, Parcel>(decode_parcel);
     memory_.subscribers.push_back([this](const cluster::NodeEvent& event) {
       if (event.kind == cluster::NodeEvent::Kind::ready) linked.add(0);
     });
@@ -82,6 +75,21 @@ class RemoteNode {
   RemoteNode(const RemoteNode&) = delete;
   RemoteNode& operator=(const RemoteNode&) = delete;
 
+  // Once, before the first parcel is sent to this node.
+  void deliver_to(actor::Ref<ParcelProtocol> addressee) {
+    const cluster::CastHandler handler = [addressee](const PeerId&, GroupId, Bytes payload) {
+      // The last answer may arrive while the node stops.
+      static_cast<void>(addressee.tell(decode_parcel(std::move(payload))));
+    };
+    check(server.tell(cluster::SetCastHandler{parcel_cast, handler}).has_value(), "a handler");
+    // The reply shows that the handler is set.
+    server.ask_from_outside(cluster::GetStatus{}, [this](Result<cluster::NodeStatus>&& reply) {
+      check(reply.has_value(), "a status");
+      delivers_.add(0);
+    });
+    delivers_.wait();
+  }
+
   // Before anything goes that its actors refer to.
   void stop() {
     if (system == nullptr) return;
@@ -95,6 +103,7 @@ class RemoteNode {
   cluster::NodeRef server;
 
  private:
+  Tally delivers_{1};
   platform::posix::PosixClock clock_;
   platform::posix::PosixEntropy entropy_;
   net::tls::HmacAuthenticator authenticator_;
@@ -121,12 +130,21 @@ struct Pair {
   RemoteNode other{2};
 };
 
-using RemoteParcels = cluster::RemoteActorAt<ParcelProtocol, Parcel>;
-[[nodiscard]] RemoteParcels actor_at(const RemoteNode& from, const RemoteNode& at,
-                                     const char* name) {
-  const cluster::RemoteRef address{at.member.peer.id, {}, the_group, parcel_cast, name};
-  return RemoteParcels(from.server, address, &encode_parcel);
-}
+// Stands for the actor that another node delivers to.
+class RemoteParcels final : public actor::RemoteActor<ParcelProtocol> {
+ public:
+  RemoteParcels(const RemoteNode& from, const RemoteNode& at)
+      : server_(from.server), to_(at.member.peer.id) {}
+
+  using actor::RemoteActor<ParcelProtocol>::send;
+  Result<void> send(Parcel&& parcel) noexcept override {
+    return server_.tell(cluster::Cast{to_, {}, the_group, parcel_cast, "", parcel.payload});
+  }
+
+ private:
+  cluster::NodeRef server_;
+  NodeId to_;
+};
 
 // ---- one way
 
@@ -174,8 +192,8 @@ double remote_tell(std::size_t payload_bytes) {
   constexpr std::uint64_t count = 200 * window;
   Tally tally(count);
   Pair nodes;
-  RemoteParcels to_receiver = actor_at(nodes.one, nodes.other, "receiver");
-  RemoteParcels to_shipper = actor_at(nodes.other, nodes.one, "shipper");
+  RemoteParcels to_receiver(nodes.one, nodes.other);
+  RemoteParcels to_shipper(nodes.other, nodes.one);
   const auto receiver =
       nodes.other.system->spawn<Receiver>({.name = "receiver", .mailbox_capacity = 4 * window},
                                           actor::Ref<ParcelProtocol>(to_shipper), std::ref(tally));
@@ -183,6 +201,8 @@ double remote_tell(std::size_t payload_bytes) {
       nodes.one.system->spawn<Shipper>({.name = "shipper"}, actor::Ref<ParcelProtocol>(to_receiver),
                                        Shipper::Load{count, payload_bytes});
   check(receiver.has_value() && shipper.has_value(), "a spawn");
+  nodes.other.deliver_to(*receiver);
+  nodes.one.deliver_to(*shipper);
   const Stopwatch watch;
   check(shipper->tell(make_parcel(0, sizeof(std::uint64_t))).has_value(), "a tell");
   tally.wait();
@@ -227,13 +247,15 @@ double remote_ask(std::uint64_t in_flight) {
   const std::uint64_t count = in_flight == 1 ? 10'000 : 200'000;
   Tally tally(count);
   Pair nodes;
-  RemoteParcels to_returner = actor_at(nodes.one, nodes.other, "returner");
-  RemoteParcels to_caller = actor_at(nodes.other, nodes.one, "caller");
+  RemoteParcels to_returner(nodes.one, nodes.other);
+  RemoteParcels to_caller(nodes.other, nodes.one);
   const auto returner = nodes.other.system->spawn<Returner>({.name = "returner"},
                                                             actor::Ref<ParcelProtocol>(to_caller));
   const auto caller = nodes.one.system->spawn<Caller>(
       {.name = "caller"}, actor::Ref<ParcelProtocol>(to_returner), std::ref(tally), count);
   check(returner.has_value() && caller.has_value(), "a spawn");
+  nodes.other.deliver_to(*returner);
+  nodes.one.deliver_to(*caller);
   const Stopwatch watch;
   for (std::uint64_t i = 0; i < in_flight; ++i) {
     check(caller->tell(make_parcel(0, sizeof(std::uint64_t))).has_value(), "a tell");
