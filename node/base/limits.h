@@ -41,7 +41,7 @@ inline constexpr std::size_t log_io_in_flight_max = 4;
 // What a frame says about its payload; a handshake frame is nothing else.
 inline constexpr std::size_t frame_meta_bytes_max = 4096;
 inline constexpr std::size_t frame_payload_bytes_max = 11 * 1024 * 1024;
-inline constexpr std::size_t cast_target_bytes_max = 64;  // an actor's registered name
+inline constexpr std::size_t cast_target_bytes_max = 64;  // wire::CastHead::target
 inline constexpr std::size_t node_name_bytes_max = 255;
 inline constexpr std::size_t address_bytes_max = 300;  // a host name, a colon and a port
 inline constexpr std::size_t link_queue_bytes_max = 32 * 1024 * 1024;  // waiting for one peer

@@ -78,7 +78,6 @@ void ClusterPeers::cast(std::vector<replica::OutgoingCast> casts) {
                               {},
                               the_group,
                               casts[i].type,
-                              {},
                               std::move(casts[i].payload),
                               cluster::Lane::normal,
                               std::move(casts[i].tail)});
@@ -92,8 +91,7 @@ void ClusterPeers::cast(std::vector<replica::OutgoingCast> casts) {
 void ClusterPeers::transfer(replica::OutgoingCast cast) {
   const auto lane = cast.lane == replica::Lane::bulk ? cluster::Lane::bulk : cluster::Lane::normal;
   ASPEN_MAYBE(
-      server_
-          .tell(cluster::Cast{cast.to, {}, the_group, cast.type, {}, std::move(cast.payload), lane})
+      server_.tell(cluster::Cast{cast.to, {}, the_group, cast.type, std::move(cast.payload), lane})
           .has_value());
 }
 

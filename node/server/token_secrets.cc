@@ -83,7 +83,7 @@ void TokenSecrets::on_secrets(const PeerId& from, const Bytes& payload) {
 void TokenSecrets::tell_peers() {
   for (auto& [id, peer] : linked_) {
     if (!peer.has_secrets || peer.told) continue;
-    cluster::Cast cast{id, {}, the_group, wire::cast_token_secrets, {}, Bytes(keys_.encode())};
+    cluster::Cast cast{id, {}, the_group, wire::cast_token_secrets, Bytes(keys_.encode())};
     peer.told = server_.tell(std::move(cast)).has_value();
   }
 }

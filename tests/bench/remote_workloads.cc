@@ -138,7 +138,7 @@ class RemoteParcels final : public actor::RemoteActor<ParcelProtocol> {
 
   using actor::RemoteActor<ParcelProtocol>::send;
   Result<void> send(Parcel&& parcel) noexcept override {
-    return server_.tell(cluster::Cast{to_, {}, the_group, parcel_cast, "", parcel.payload});
+    return server_.tell(cluster::Cast{to_, {}, the_group, parcel_cast, parcel.payload});
   }
 
  private:

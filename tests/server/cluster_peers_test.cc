@@ -103,8 +103,8 @@ TEST_F(ClusterPeersTest, AForwardThatDoesNotLeaveIsRefusedAtOnce) {
   cluster::NodeMemory memory;
   NullLog log;
   connect_handlers(memory, {raft, {}, log});
-  memory.unsent_handler({NodeId(2), {}, the_group, wire::cast_forward, "", forward(8).payload});
-  memory.unsent_handler({NodeId(2), {}, the_group, wire::cast_raft, "", Bytes("lost")});
+  memory.unsent_handler({NodeId(2), {}, the_group, wire::cast_forward, forward(8).payload});
+  memory.unsent_handler({NodeId(2), {}, the_group, wire::cast_raft, Bytes("lost")});
   world.run_until_idle();
   ASSERT_EQ(refused.size(), 3U);
   EXPECT_EQ(refused[2].sequence, 8U);

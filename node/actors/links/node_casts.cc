@@ -1,5 +1,4 @@
 // The hot path of NodeServer: casts out and in.
-#include <string>
 #include <utility>
 
 #include "node/actors/links/node_server.h"
@@ -59,11 +58,11 @@ void NodeServer::send_cast(const Cast& cast) {
     return refuse_cast(cast);
   }
   if (cast.lane == Lane::bulk) {
-    ASPEN_ASSERT(cast.target.empty() && cast.tail.empty());
+    ASPEN_ASSERT(cast.tail.empty());
     if (!link->send_bulk({cast.type, cast.group, cast.payload})) return refuse_cast(cast);
     return mark_flush(*link);
   }
-  wire::encode_cast_head({cast.type, cast.target}, head_);
+  wire::encode_cast_head({cast.type, {}}, head_);
   if (!link->send({wire::FrameType::cast, cast.group, head_, cast.payload, cast.tail},
                   SendQueue::Kind::cast)) {
     return refuse_cast(cast);  // the link has counted it
@@ -79,8 +78,7 @@ void NodeServer::on_cast(Link& link, const wire::Frame& frame) {
   ASPEN_ASSERT(link.phase() == Link::Phase::ready);
   const Result<wire::CastHead> head = wire::decode_cast_head(frame.meta);
   if (!head) return refuse_frame(link, head.error().what);
-  if (!head->target.empty()) return on_named_cast(link, *head, frame);
-  if (head->type >= handlers_.size() || !handlers_[head->type]) {
+  if (!head->target.empty() || head->type >= handlers_.size() || !handlers_[head->type]) {
     ++casts_unhandled_;
     return;
   }
@@ -112,24 +110,6 @@ void NodeServer::on_bulk_credit(Link& link, const wire::Frame& frame) {
   if (!credit || !link.credit(*credit))
     return refuse_frame(link, "an unexpected flow-control credit");
   mark_flush(link);
-}
-
-// Which names there are is this node's affair: a member of another version may know more of them.
-void NodeServer::on_named_cast(Link& link, const wire::CastHead& head, const wire::Frame& frame) {
-  ASPEN_ASSERT(!head.target.empty());
-  ASPEN_ASSERT(registry_ != nullptr);
-  const auto handler = deps_.memory.named_handlers.find(head.type);
-  if (handler == deps_.memory.named_handlers.end()) {
-    ++casts_unhandled_;
-    return;
-  }
-  const Result<void> told = handler->second(
-      *registry_, {link.peer(), frame.header.group, head.target, frame.take_payload()});
-  if (told) return;
-  ++casts_undelivered_;
-  const std::string text = "a message from " + link.address() + " for the actor '" +
-                           std::string(head.target) + "' was not delivered: " + told.error().what;
-  if (note_stranger(text)) deps_.log.warn(component, text);
 }
 
 }  // namespace aspen::cluster

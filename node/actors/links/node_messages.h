@@ -9,13 +9,11 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "node/actors/links/handshake.h"
 #include "node/actors/runtime/protocol.h"
 #include "node/actors/runtime/ref.h"
-#include "node/actors/runtime/registry.h"
 #include "node/actors/runtime/responder.h"
 #include "node/actors/wire/cluster_codec.h"
 #include "node/base/bytes.h"
@@ -33,17 +31,6 @@ namespace aspen::cluster {
 // Decodes the payload and tells the right actor. The payload is foreign: the sender is who it says,
 // what it says may be wrong.
 using CastHandler = std::function<void(const PeerId& from, GroupId group, Bytes payload)>;
-
-// A cast for the actor that is registered under `target` on this node.
-struct NamedCast {
-  PeerId from;
-  GroupId group;
-  std::string_view target;
-  Bytes payload;
-};
-// Finds the actor and tells it. Possible errors: not_found
-// (no actor of that name and protocol), those of the decoding, overloaded.
-using NamedCastHandler = std::function<Result<void>(const actor::Registry&, NamedCast&&)>;
 
 // A node that wants to give this one its place. Answer when it is durable, or refuse.
 using AssignHandler =
@@ -98,15 +85,14 @@ struct UseStream {
 // before (then subscribers are told), the member has another incarnation.
 enum class Lane : std::uint8_t {
   normal,
-  bulk,  // leaves when nothing else waits, and keeps its own order; no target
+  bulk,  // leaves when nothing else waits, and keeps its own order
 };
 struct Cast {
   NodeId to;
   Incarnation incarnation;  // empty: whoever is the member
   GroupId group;
   wire::CastType type = 0;
-  std::string target;  // an actor's registered name; empty: whoever handles the type
-  Bytes payload;       // at most limits::frame_payload_bytes_max
+  Bytes payload;  // at most limits::frame_payload_bytes_max
   Lane lane = Lane::normal;
   // The rest of the payload, so that casts to several members can share it. Not on the bulk lane.
   Bytes tail{};
@@ -170,8 +156,7 @@ struct NodeStatus {
   std::string listen_address;
   std::vector<PeerStatus> peers;
   std::vector<std::string> refusals;      // the last ones, at most limits::strangers_max
-  std::uint64_t casts_unhandled = 0;      // nobody handles their type
-  std::uint64_t casts_undelivered = 0;    // the actor they name is unknown or did not take them
+  std::uint64_t casts_unhandled = 0;      // nobody handles their type, or they have a target
   std::uint64_t streams_turned_away = 0;  // there were limits::links_pending_max
 };
 struct GetStatus {
@@ -219,8 +204,6 @@ struct NodeMemory {
   bool awaits_members = false;
   OpenMembership open;
   std::map<wire::CastType, CastHandler> handlers;
-  // Types whose casts name their actor. Filled in before the start.
-  std::map<wire::CastType, NamedCastHandler> named_handlers;
   AssignHandler assign_handler;
   UnsentHandler unsent_handler;  // may be empty
   std::vector<NodeSubscriber> subscribers;

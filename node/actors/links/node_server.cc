@@ -23,7 +23,6 @@ NodeServer::NodeServer(NodeServerDeps deps, NodeServerOptions options)
 Result<void> NodeServer::pre_start(Ctx& context) noexcept {
   now_ = last_tick_ = context.now();
   self_ = context.self();
-  registry_ = &context.registry();
   peers_ = PeerTable(options_.backoff, context.prng().split("peers"));
   for (const auto& [type, handler] : deps_.memory.handlers) handlers_[type] = handler;
   const Result<void> listening = listen();
@@ -229,7 +228,6 @@ void NodeServer::on(GetStatus&&, actor::Responder<NodeStatus>&& responder, Ctx&)
   ASPEN_ASSERT(status.peers.size() == peers_.all().size());
   for (const Stranger& stranger : strangers_) status.refusals.push_back(stranger.text);
   status.casts_unhandled = casts_unhandled_;
-  status.casts_undelivered = casts_undelivered_;
   status.streams_turned_away = streams_turned_away_;
   responder.reply(std::move(status));
 }

@@ -88,7 +88,7 @@ void Hub::on(Collect&& collect, Ctx&) noexcept {
   cluster::Casts casts;
   for (Bytes& bytes : session.collect()) {
     const PeerId& to = session.peer();
-    casts.list.push_back({to.id, to.incarnation, GroupId(), cast_actors, {}, std::move(bytes)});
+    casts.list.push_back({to.id, to.incarnation, GroupId(), cast_actors, std::move(bytes)});
   }
   if (casts.list.empty()) return;
   if (server_.tell(std::move(casts))) return;

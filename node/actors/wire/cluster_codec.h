@@ -93,7 +93,7 @@ inline constexpr CastType cast_renewed = 13;
 
 struct CastHead {
   CastType type = 0;
-  std::string_view target;  // registered name of an actor; empty: whoever handles the type
+  std::string_view target;  // sent empty; a cast that has one counts as unhandled
 };
 
 // What a part of a bulk message is: parts of one message come in order, whole messages in turn.

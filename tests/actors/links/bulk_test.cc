@@ -117,7 +117,7 @@ TEST(Bulk, MessagesArriveWholeAndInOrderBesideCasts) {
   std::vector<std::string> sent;
   for (int i = 0; i < 8; ++i) {
     std::string text(1 + prng.below(1'500'000), static_cast<char>('a' + i));
-    Cast cast{NodeId(2), {}, the_group, test_cast, "", Bytes(text), Lane::bulk};
+    Cast cast{NodeId(2), {}, the_group, test_cast, Bytes(text), Lane::bulk};
     ASSERT_TRUE(cluster.node(1).server.tell(std::move(cast)).has_value());
     sent.push_back(std::move(text));
   }

@@ -160,6 +160,29 @@ TEST_F(HostilePeer, ProvenPeerThatSendsCastsBeforeItIsAdmittedIsRefused) {
   expect_unharmed();
 }
 
+TEST_F(HostilePeer, CastWithATargetIsUnhandledAndTheLinkGoesOn) {
+  HandshakingPeer peer(cluster, 100'000);
+  for (int i = 0; i < 20; ++i) {
+    cluster.world.run_for(milliseconds(1));
+    peer.turn();
+  }
+  ASSERT_TRUE(peer.proven());
+  std::string admitted;
+  wire::encode_frame_head({wire::FrameType::admitted, GroupId(), "", ""}, admitted);
+  peer.raw().send(admitted);
+  for (const char* target : {"ear", ""}) {
+    std::string meta;
+    wire::encode_cast_head({test_cast, target}, meta);
+    std::string frame;
+    wire::encode_frame_head({wire::FrameType::cast, the_group, meta, ""}, frame);
+    cluster.world.run_for(milliseconds(20));
+    peer.raw().send(frame);
+  }
+  cluster.world.run_for(milliseconds(20));
+  EXPECT_EQ(cluster.node(1).received.size(), 1u);
+  EXPECT_EQ(cluster.node(1).status().casts_unhandled, 1u);
+}
+
 TEST_F(HostilePeer, NonsenseHarmsNobody) {
   const std::uint64_t seed = 20261125;
   SCOPED_TRACE(seed);

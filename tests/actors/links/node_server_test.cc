@@ -286,11 +286,11 @@ TEST(NodeServer, CastToNobodyIsCountedAndToAnotherIncarnationToo) {
   cluster.world.run_for(seconds(5));
   ASSERT_TRUE(cluster.all_linked());
   static_cast<void>(cluster.node(1).server.tell(
-      Cast{NodeId(2), test_disk(77), the_group, test_cast, "", Bytes("x")}));
-  static_cast<void>(cluster.node(1).server.tell(
-      Cast{NodeId(2), test_disk(2), the_group, test_cast, "", Bytes("y")}));
-  static_cast<void>(cluster.node(1).server.tell(
-      Cast{NodeId(2), {}, the_group, 99, "", Bytes("nobody handles it")}));
+      Cast{NodeId(2), test_disk(77), the_group, test_cast, Bytes("x")}));
+  static_cast<void>(
+      cluster.node(1).server.tell(Cast{NodeId(2), test_disk(2), the_group, test_cast, Bytes("y")}));
+  static_cast<void>(
+      cluster.node(1).server.tell(Cast{NodeId(2), {}, the_group, 99, Bytes("nobody handles it")}));
   cluster.world.run_for(seconds(1));
   EXPECT_EQ(payloads(cluster.node(2)), std::vector<std::string>{"y"});
   EXPECT_EQ(cluster.node(1).status().peers.at(0).casts_unsent, 2u);

@@ -59,7 +59,7 @@ Figures run(TcpNode& from, TcpNode& to, std::size_t payload_bytes, std::size_t b
     }
     const std::size_t now = std::min<std::size_t>(batch, total - sent);
     if (batch == 1) {
-      Cast cast{NodeId(2), {}, the_group, tcp_cast, "", Bytes(text)};
+      Cast cast{NodeId(2), {}, the_group, tcp_cast, Bytes(text)};
       while (!from.server.tell(std::move(cast))) {
         if (!pause()) return {};
       }
@@ -68,12 +68,8 @@ Figures run(TcpNode& from, TcpNode& to, std::size_t payload_bytes, std::size_t b
       casts.list.reserve(now);
       const Bytes block(text);
       for (std::size_t i = 0; i < now; ++i) {
-        casts.list.push_back({NodeId(2),
-                              {},
-                              the_group,
-                              tcp_cast,
-                              "",
-                              block.slice(i * payload_bytes, payload_bytes)});
+        casts.list.push_back(
+            {NodeId(2), {}, the_group, tcp_cast, block.slice(i * payload_bytes, payload_bytes)});
       }
       while (!from.server.tell(std::move(casts))) {
         if (!pause()) return {};

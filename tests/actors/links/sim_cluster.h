@@ -101,7 +101,7 @@ class SimNode {
   [[nodiscard]] bool running() const { return system_ != nullptr; }
 
   void cast(std::uint64_t to, const std::string& payload) {
-    static_cast<void>(server.tell(Cast{NodeId(to), {}, the_group, test_cast, "", Bytes(payload)}));
+    static_cast<void>(server.tell(Cast{NodeId(to), {}, the_group, test_cast, Bytes(payload)}));
   }
   [[nodiscard]] NodeStatus status() {
     NodeStatus status;
