@@ -25,8 +25,8 @@ inline constexpr std::size_t fences_max = 10'000;
 
 [[nodiscard]] const char* name_of(Fence::State state) noexcept;
 
-// Tokens with these high bits hide their copy until it is complete. The aspenctl of 0.4.0 reads its
-// copy like any client, and the stored form of a fence must stay one that 0.4.0 reads.
+// Tokens with these high bits hide their copy until it is complete. The mark is part of the token
+// because stored fences have it there, and members of 0.5.0 look for it there.
 inline constexpr std::uint64_t hiding_token_bits = 0xffff'ff00'0000'0000;
 [[nodiscard]] constexpr bool is_hidden(const Fence& fence) noexcept {
   return fence.state == Fence::State::restoring && fence.frozen_at == 0 &&
@@ -70,7 +70,7 @@ struct Fences {
   // Possible errors: those of refusal_by(), prefix_compacted.
   [[nodiscard]] Result<void> permit(const Footprint& footprint, bool admin = false) const;
   // No read touches a hidden copy without its token. Commands are not checked where they are
-  // applied, because members of 0.4.0 would decide otherwise. Possible errors: prefix_incomplete.
+  // applied, because members of 0.5.0 would decide otherwise. Possible errors: prefix_incomplete.
   [[nodiscard]] Result<void> permit_reads(const Footprint& footprint,
                                           std::uint64_t token = 0) const;
   // A watch of more than a fenced prefix passes. Possible errors: prefix_moved, prefix_incomplete.

@@ -16,8 +16,8 @@ inline constexpr std::int64_t clock_revisions_per_second = 250'000;
 // The default bump of releases up to 0.4.0, and that of a machine whose clock is not set.
 inline constexpr std::int64_t constant_bump = 10'000'000'000'000;
 
-// A moved prefix's return revision is at least this far above the destination's, because programs
-// of 0.4.0 unfence without the clock.
+// A moved prefix's return revision is at least this far above the destination's. Stored fences
+// include the margin, and members, also those of 0.5.0, subtract it when they lift the fence.
 inline constexpr std::int64_t return_margin = 1'000'000'000;
 
 // Above `known`, the highest revision that the cluster has heard of.

@@ -177,7 +177,7 @@ class BackupReconciler::BackupPass {
     refused.obstacle = "the Job cannot be created: " + to_string(created.error());
   }
 
-  // A failure is only logged: the chart of an older release does not allow this patch.
+  // A failure is only logged: the backup has finished, and the next pass tries again.
   void record_result(const api::Backup& backup) {
     if (!backup.finished() || backup.result) return;
     Patch patch;

@@ -81,8 +81,8 @@ struct Mail {
   std::optional<std::uint64_t> attempts_epoch = {};
 };
 [[nodiscard]] MessageKind mail_kind(const Mail& mail) noexcept;
-// A cancelled effect waits under this prefix of its name until its entity is told. Release 0.4
-// finds no actor for that name, so it does not run it.
+// A cancelled effect waits under this prefix of its name until its entity is told. Stored mail has
+// this form, and hosts of 0.5.0 recognize it.
 inline constexpr std::string_view cancelled_prefix = "cancelled ";
 [[nodiscard]] std::optional<Signature> cancelled_signature(const Mail& mail);
 

@@ -57,9 +57,8 @@ std::vector<Lease> get_leases(Reader& in) {
   return leases;
 }
 
-// A standby of 0.4.0 must be able to follow a newer primary's location, and exits at an unknown
-// format. So the journal is stored as a policy that older releases ignore: one without a time,
-// users or roles, whose token key is the journal.
+// Stored change logs have the journal as a policy, and a standby of 0.5.0 looks for it there: one
+// without a time, users or roles, whose token key is the journal.
 constexpr std::string_view journal_before("\1\0", 2);
 constexpr std::string_view journal_after("\0\0", 2);
 
