@@ -101,11 +101,9 @@ StepResult<> WorkloadWriter::write(const std::optional<plan::PodDesign>& adopted
           ? ports_.children.apply(resources::network_policies,
                                   plan::network_policy(cluster, ports_.defaults))
           : ports_.children.drop(resources::network_policies, cluster.name);
-  // Safety: the policy may be all that guards the data, so no first pod starts without it.
-  if (!restricted && replicas == 0 && cluster.spec.network_policy) return required(restricted);
+  if (!restricted && plan::awaits_network_policy(facts_)) return required(restricted);
   if (!goes_on(all, restricted)) return all;
   StepResult<> written = write_stateful_set(replicas);
-  // Members are repaired and scaled with the last template that was accepted.
   if (!written && goes_on(all, written) && keep_design()) written = write_stateful_set(replicas);
   return written ? all : required(written);
 }
@@ -135,9 +133,9 @@ StepResult<> WorkloadWriter::reset_eviction_policy() {
 StepResult<> WorkloadWriter::check_design(int replicas) {
   const Object config = ports_.api.seen(resources::config_maps, facts_.cluster.name + "-config");
   const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
-  const bool reconfigures =
-      facts_.workload && config && text_field(*config, {"data", "aspen.toml"}) != design_.config;
-  if (!reconfigures && (!remembered_ || *remembered_ == design_)) return {};
+  const std::string file = config ? text_field(*config, {"data", "aspen.toml"}) : design_.config;
+  if (!plan::reconfigures(facts_, design_, file) && !plan::falls_back(design_, remembered_))
+    return {};
   Json next = plan::workload_of(facts_.cluster, design_, extent(replicas)).object;
   if (live != nullptr) keep_storage_classes(*live, next);
   const StepResult<> admitted = check_admission(ports_.api, next);
@@ -149,7 +147,7 @@ bool WorkloadWriter::keep_design() {
   std::optional<plan::PodDesign> last = remembered_;
   if (live != nullptr && facts_.workload)
     last = plan::parse_design(annotation_of(*live, plan::design_annotation));
-  if (!last || *last == design_) return false;
+  if (!plan::falls_back(design_, last)) return false;
   design_ = *std::move(last);
   design_refused_ = true;
   ports_.record.design = plan::to_text(design_);

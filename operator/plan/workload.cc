@@ -67,6 +67,18 @@ bool drops_design(const Facts& facts) {
   return !facts.cluster.status.is("Initialized") && size_was_lowered(facts);
 }
 
+bool reconfigures(const Facts& facts, const PodDesign& next, const std::string& file) {
+  return facts.workload && file != next.config;
+}
+
+bool falls_back(const PodDesign& next, const std::optional<PodDesign>& accepted) {
+  return accepted && *accepted != next;
+}
+
+bool awaits_network_policy(const Facts& facts) {
+  return facts.cluster.spec.network_policy && present_replicas(facts) == 0;
+}
+
 // A StatefulSet keeps the size that it was made with.
 Extent extent_of(const Facts& facts, const Defaults& defaults, int replicas) {
   const bool sized = facts.workload && !facts.workload->volume_size.empty();

@@ -33,6 +33,11 @@ void prepare_replicas(Facts& facts);
 // Whether the design is given up because its log files were sized for volumes that the cluster
 // never got.
 [[nodiscard]] bool drops_design(const Facts& facts);
+[[nodiscard]] bool reconfigures(const Facts& facts, const PodDesign& next, const std::string& file);
+// If `next` is refused, members are repaired and scaled with the last design that was accepted.
+[[nodiscard]] bool falls_back(const PodDesign& next, const std::optional<PodDesign>& accepted);
+// Safety: the policy may be all that guards the data, so no first pod starts without it.
+[[nodiscard]] bool awaits_network_policy(const Facts& facts);
 [[nodiscard]] Extent extent_of(const Facts& facts, const Defaults& defaults, int replicas);
 
 // The size and class of a StatefulSet's new claims cannot be changed: for different ones another
