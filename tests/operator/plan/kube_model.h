@@ -56,6 +56,9 @@ struct ClaimModel {
   bool own_request = false;  // the operator set it from storage.size
   std::string storage_class;
   bool outgrown = false;  // only a new volume can have the size or class that is asked for
+  std::string origin;     // as the operator noted it, like the next
+  std::string layout;
+  bool log_ends = false;  // its log claim was deleted; the two are made and collected together
   std::optional<Disk> disk;
   std::string recovery;  // what became of making a new cluster of it
 };

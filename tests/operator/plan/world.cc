@@ -15,6 +15,7 @@ World::World(std::uint64_t seed, Verbosity verbosity)
       verbosity_(verbosity),
       dice_(Prng(seed)),
       volume_dice_(Prng(seed ^ volume_salt)),
+      write_dice_(Prng(seed).split("writes")),
       enlarges_(volume_dice_.percent(30)),
       raft_({dice_.below(400), dice_.between(900, 4000)}),
       kube_(raft_,
@@ -28,6 +29,7 @@ World::World(std::uint64_t seed, Verbosity verbosity)
   cluster_.generation = 1;
   cluster_.spec.replicas = static_cast<int>(dice_.percent(60) ? 3 : dice_.between(1, 5));
   cluster_.spec.version = "1";
+  if (write_dice_.percent(50)) cluster_.spec.storage.log.emplace().size = "1Gi";
   kube_.expands = seed % 4 == 3;
   miss_percent_ = dice_.below(10);
   late_percent_ = dice_.below(60);
@@ -85,6 +87,7 @@ void World::arrive() {
   if (raft_.violation().empty()) {
     pass(Weather::calm);
     if (acted_ || !(cluster_.status == rest)) raft_.violated("it does not rest");
+    check_notes();
   }
 }
 

@@ -36,6 +36,7 @@ struct Counts {
   std::uint64_t auto_growths = 0;   // likewise, for storage.autoGrow
   std::uint64_t class_changes = 0;  // that were completed
   std::uint64_t deletions = 0;      // of the resource, while it had data
+  std::uint64_t log_deletions = 0;  // of log claims, with their data
   std::set<std::string> fields;     // of the spec, that were drawn
 };
 
@@ -92,6 +93,8 @@ class World {
   [[nodiscard]] bool check_fence(const Facts& facts, const ChangeVoters& step);
   void check_pod(const Facts& facts, const Plan& plan, const DeletePod& step);
   void check_claim(const DeleteClaim& step);
+  void check_log_claim(const ClaimModel& claim);
+  void check_notes();
   void check_outgrown(const Member& member);
   void check_forced(int ordinal, std::uint64_t uid);
   void check_voluntary_end(int ordinal);
@@ -132,6 +135,7 @@ class World {
   [[nodiscard]] bool too_small(const ClaimModel& claim) const;
   // For the oracle: which volumes the operator may replace.
   void judge_volumes(const Facts& facts);
+  void mark_claims(const Facts& facts);
   void write_volumes(Facts& facts, Weather weather);
   void grow_full_volumes(Facts& facts, Weather weather);
   // Of the claim as it was seen.
@@ -162,6 +166,7 @@ class World {
   Verbosity verbosity_;
   sim::Dice dice_;
   sim::Dice volume_dice_;  // its own, so that a seed's faults are the same without it
+  sim::Dice write_dice_;   // likewise, for the layout and the writes that are refused
   bool enlarges_ = false;  // larger volumes and other fields are asked for now and then
   RaftModel raft_;
   KubeModel kube_;

@@ -207,6 +207,20 @@ void World::check_claim(const DeleteClaim& step) {
   }
 }
 
+// Data is of no use without its log. Whether the data may go is decided where its claim is deleted.
+void World::check_log_claim(const ClaimModel& claim) {
+  if (claim.disk && !claim.terminating) raft_.violated("a log is deleted whose data stays");
+}
+
+// At rest each claim tells a later resource of this name that it has data, and in which layout.
+void World::check_notes() {
+  if (!cluster_.status.is("Initialized")) return;
+  for (const auto& [ordinal, claim] : kube_.claims()) {
+    if (!claim.terminating && claim.layout != layout_of(cluster_.spec))
+      raft_.violated("a claim does not record its layout");
+  }
+}
+
 // The data of one that gives way to a larger volume is with the others, and those keep theirs.
 void World::check_outgrown(const Member& member) {
   ++counts_.exchanges;

@@ -74,6 +74,8 @@ World::Snapshot World::snapshot() const {
     claim.terminating = model.terminating;
     claim.host = host_name(model.last);
     claim.recovery = model.recovery;
+    claim.origin = model.origin;
+    claim.layout = model.layout;
     claim.request = model.request;
     claim.own_request = model.own_request;
     claim.capacity = model.size;
@@ -239,6 +241,7 @@ void World::pass(Weather weather) {
   reconcile_role();
   prepare_cluster(facts);
   write_owners(facts);
+  mark_claims(facts);
   judge_volumes(facts);
   if (writes_volumes(facts)) write_volumes(facts, weather);
   prepare_replicas(facts);

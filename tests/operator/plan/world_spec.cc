@@ -30,6 +30,9 @@ bool World::apply_fields(const api::Json& fields) {
   spec->storage.size = old.storage.size;
   if (!spec->storage.grow_limit.empty()) spec->storage.grow_limit = "30Gi";
   spec->storage.retention = old.storage.retention;
+  // The CRD lets nobody add or remove it.
+  if (spec->storage.log.has_value() != old.storage.log.has_value())
+    spec->storage.log = old.storage.log;
   cluster_.spec = *std::move(spec);
   former_fields_ = std::exchange(fields_, fields);
   ++cluster_.generation;

@@ -1,6 +1,7 @@
 // The storage: it refuses or fulfils the requests that the operator's own functions ask for, and
 // binds their probes.
 #include "operator/api/quantity.h"
+#include "operator/plan/claims.h"
 #include "operator/plan/volume_change.h"
 #include "tests/operator/plan/world.h"
 
@@ -38,6 +39,29 @@ void World::resize(const Facts& facts, int ordinal, const std::string& size) {
   claim->second.own_request = size == facts.cluster.spec.storage.size;
   ++(claim->second.own_request ? counts_.expansions : counts_.auto_growths);
   wrote(claims);
+}
+
+// Each write names the uid that was seen. The cache may show it late: no step relies on it. The
+// note of the host is ClaimModel::last, which the scheduler keeps.
+void World::mark_claims(const Facts& facts) {
+  for (const auto& [ordinal, seen] : facts.claims) {
+    const auto found = kube_.claims().find(ordinal);
+    if (found == kube_.claims().end() || "uid-" + std::to_string(found->second.uid) != seen.uid)
+      continue;
+    ClaimModel& claim = found->second;
+    if (seen.has_log_claim && !claim.log_ends && data_ends(facts, ordinal)) {
+      check_log_claim(claim);
+      claim.log_ends = true;
+      ++counts_.log_deletions;
+    }
+    if (seen.terminating || seen.of_former) continue;
+    const ClaimNotes notes = notes_of(facts, seen);
+    const bool noted =
+        seen.origin == notes.origin && (notes.layout.empty() || seen.layout == notes.layout);
+    if (noted) continue;
+    claim.origin = notes.origin;
+    claim.layout = notes.layout;
+  }
 }
 
 void World::write_volumes(Facts& facts, Weather weather) {

@@ -40,12 +40,14 @@ TEST(Worlds, TakeEveryKindOfStepAndDrawEveryField) {
     sum.expansions += result.counts.expansions;
     sum.auto_growths += result.counts.auto_growths;
     sum.deletions += result.counts.deletions;
+    sum.log_deletions += result.counts.log_deletions;
     sum.exchanges += result.counts.exchanges;
     for (std::size_t k = 0; k < sum.steps.size(); ++k) sum.steps[k] += result.counts.steps[k];
   }
   for (std::size_t k = 1; k < sum.steps.size(); ++k) EXPECT_GT(sum.steps[k], 0U) << "step " << k;
   EXPECT_GT(sum.recoveries, 10U);
   EXPECT_GT(sum.exchanges, 10U);
+  EXPECT_GT(sum.log_deletions, 0U);
   EXPECT_GT(sum.expansions, 10U);
   EXPECT_GT(sum.auto_growths, 0U);
   EXPECT_GT(sum.deletions, 100U);
