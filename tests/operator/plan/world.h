@@ -74,7 +74,10 @@ class World {
   };
 
   // ---- the operator (world_operator.cc)
-  [[nodiscard]] bool write_workload(Facts& facts);
+  // Whether the API server refuses this write.
+  [[nodiscard]] bool refuses(Weather weather);
+  void write_budget(Facts& facts, Weather weather);
+  [[nodiscard]] bool write_workload(Facts& facts, Weather weather);
   void pass(Weather weather);
   [[nodiscard]] Snapshot snapshot() const;
   [[nodiscard]] const Snapshot& cached(Kind kind, Weather weather);
@@ -95,6 +98,7 @@ class World {
   void check_claim(const DeleteClaim& step);
   void check_log_claim(const ClaimModel& claim);
   void check_notes();
+  void check_rolled();
   void check_outgrown(const Member& member);
   void check_forced(int ordinal, std::uint64_t uid);
   void check_voluntary_end(int ordinal);
@@ -185,6 +189,8 @@ class World {
   api::Json former_fields_ = api::Json::object();
   std::string rendered_;  // a checksum of the pods that they give
   bool child_refused_ = false;
+  bool budget_refused_ = false;  // in this pass, like the next
+  bool policy_refused_ = false;
   std::optional<Probe> probe_;
   ProbeRecord probes_;
   std::map<int, std::string> capacities_;

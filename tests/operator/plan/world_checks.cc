@@ -49,6 +49,10 @@ void World::check_plan(const Facts& facts, const Plan& plan) {
     const bool joint = std::ranges::any_of(leader->members, &api::ReportedMember::outgoing);
     if (joint) raft_.violated("a membership step during another one");
   }
+  const bool podless = facts.workload ? facts.workload->replicas == 0 : facts.pods.empty();
+  if (policy_refused_ && podless && std::holds_alternative<SetReplicas>(step)) {
+    raft_.violated("a first pod without the NetworkPolicy");
+  }
   if (const auto* change = std::get_if<ChangeVoters>(&step)) check_voters(facts, *change);
   if (const auto* pod = std::get_if<DeletePod>(&step)) check_pod(facts, plan, *pod);
   if (const auto* remove = std::get_if<RemoveMember>(&step)) {
@@ -221,9 +225,20 @@ void World::check_notes() {
   }
 }
 
+// The next design may rely on every pod having the present one.
+void World::check_rolled() {
+  const Workload& set = kube_.workload().value();
+  for (int ordinal = 0; ordinal < set.replicas; ++ordinal) {
+    const auto pod = kube_.pods().find(ordinal);
+    if (pod == kube_.pods().end() || pod->second.revision != set.update_revision)
+      raft_.violated("a roll counts as done too early");
+  }
+}
+
 // The data of one that gives way to a larger volume is with the others, and those keep theirs.
 void World::check_outgrown(const Member& member) {
   ++counts_.exchanges;
+  if (budget_refused_) raft_.violated("a volume is exchanged without the budget");
   if (now_ - last_fault_ <= fresh_fault) return;
   std::size_t well = 0;
   for (const Member& other : raft_.config().members) {

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "node/base/ids.h"
+#include "operator/plan/children.h"
 #include "operator/plan/standby.h"
 #include "operator/plan/workload.h"
 #include "tests/operator/plan/world.h"
@@ -203,17 +204,43 @@ void World::wrote(Kind kind) {
   if (!unaware_) required_[kind] = newest_ + 1;
 }
 
-// False: it changed since it was seen, or is replaced, and the pass ends.
-bool World::write_workload(Facts& facts) {
+// In a third of the worlds, among which is none of those that once failed.
+bool World::refuses(Weather weather) {
+  return seed_ % 3 == 0 && weather == Weather::rough && write_dice_.percent(30);
+}
+
+// It is refused only where that decides a step: child_refused_ stands for the other refusals.
+void World::write_budget(Facts& facts, Weather weather) {
+  const bool written = has_budget(std::max(facts.cluster.spec.replicas, present_replicas(facts)));
+  const bool replaces =
+      std::ranges::any_of(facts.claims, [](const auto& each) { return each.second.outgrown; });
+  budget_refused_ = written && replaces && refuses(weather);
+  if (budget_refused_) {
+    facts.refused = "PodDisruptionBudget c: forbidden";
+    await_budget(facts);
+  } else {
+    kube_.evicts_unready = may_evict_unready(facts);
+  }
+}
+
+// False: it changed since it was seen, is replaced or awaits the NetworkPolicy, and the pass ends.
+bool World::write_workload(Facts& facts, Weather weather) {
   const api::Spec& spec = facts.cluster.spec;
   if (child_refused_) facts.refused = "Service c-client: forbidden";
-  kube_.evicts_unready = may_evict_unready(facts);
+  // A late cache may show pods of a template that was left and then asked for again.
+  if (weather == Weather::calm && has_rolled(facts)) check_rolled();
+  write_budget(facts, weather);
+  policy_refused_ = spec.network_policy && refuses(weather);
+  if (policy_refused_ && awaits_network_policy(facts)) return false;
+  if (policy_refused_) facts.refused = "NetworkPolicy c: forbidden";
   kube_.set_template(revision());
-  if (!kube_.workload())
-    kube_.set_new_claims(extent_of(facts, {}, 0).volume_size, spec.storage.class_name);
+  const Extent extent = extent_of(facts, {}, present_replicas(facts));
+  if (!kube_.workload()) kube_.set_new_claims(extent.volume_size, spec.storage.class_name);
   if (!facts.workload) return true;
   Workload& seen = *facts.workload;
   const bool current = kube_.workload() && seen.version == kube_.workload()->version;
+  if (current && extent.replicas != kube_.workload()->replicas)
+    raft_.violated("the replicas change without a step");
   if (!kube_.want(spec.hibernated ? 0 : spec.replicas, seen.version)) return false;
   const std::optional<std::string> next = workload_replacement(facts);
   if (current && next) kube_.set_new_claims(*next, spec.storage.class_name);
@@ -238,6 +265,7 @@ void World::pass(Weather weather) {
   Facts facts = gather(weather);
   const bool rough = weather == Weather::rough;
   acted_ = true;  // unless it comes to a plan that has nothing to do
+  budget_refused_ = policy_refused_ = false;
   reconcile_role();
   prepare_cluster(facts);
   write_owners(facts);
@@ -247,7 +275,7 @@ void World::pass(Weather weather) {
   prepare_replicas(facts);
   if (!facts.cluster.spec.paused && !trust_.issue(now_)) facts.authority = trust_.authority();
   if (facts.authority) facts.authority->newer = facts.authority->granted != cluster_.renew_ca;
-  if (writes_workload(facts) && !write_workload(facts)) return;
+  if (writes_workload(facts) && !write_workload(facts, weather)) return;
   grow_full_volumes(facts, weather);
   if (facts.cluster.spec.hibernated) last_sleep_ = now_;
   const Plan plan = plan::plan(facts);
