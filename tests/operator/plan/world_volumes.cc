@@ -79,11 +79,13 @@ void World::write_volumes(Facts& facts, Weather weather) {
   const ProbeChange change = plan_probe(facts, probe_, probes_);
   if (change.remove) probe_.reset();
   if (change.create_for == nullptr) return;
+  if (refuses(weather)) return note_probe(facts, *change.create_for, probes_, "forbidden");
   const api::Json spec = probe_for(facts, *change.create_for).at("spec");
   probe_.emplace().target = change.create_for->uid;
   probe_->claim.bound = false;
   probe_->claim.request = spec.at("resources").at("requests").at("storage");
   probe_->claim.storage_class = spec.at("storageClassName");
+  note_probe(facts, *change.create_for, probes_, {});
 }
 
 // In rough weather the volume of the first member is full.
