@@ -180,7 +180,8 @@ Checked<AcceptedCertificates> FileCertificates::accept(const Certificates& read)
   if (!options_.crl_file.empty() && parse_crls(read.crl).empty()) {
     return fault(Code::invalid_argument, flag_of(options_.use, "crl") + " " + options_.crl_file,
                  "expected certificate revocation lists, all in PEM or all in DER: a list is "
-                 "truncated, lacks its BEGIN and END lines or is only described as text, or the "
+                 "truncated, lacks its BEGIN and END lines or is only described as text (delete "
+                 "an outdated description), or the "
                  "file is not UTF-8 or has indented or joined lines");
   }
   auto accepted = (tolerates_ ? check_loadable : check)(read, options_.paths, options_.use,

@@ -5,6 +5,8 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
+#include <functional>
+#include <locale>
 #include <ranges>
 #include <span>
 #include <utility>
@@ -19,7 +21,6 @@ namespace {
 
 constexpr std::string_view begin_mark = "-----BEGIN ";
 constexpr std::string_view end_mark = "-----END ";
-constexpr std::string_view line_padding = " \t\r\xef\xbb\xbf";
 constexpr std::size_t label_bytes_max = 64;  // in a message
 
 // One object of a file. DER has no label.
@@ -72,20 +73,33 @@ Result<std::vector<Block>> blocks_of(std::string_view content) {
   return blocks;
 }
 
-// Text between blocks is a comment. A full line of base64 that is no hex digest is not: it is a
-// list that lost its marks, or that was copied from a Kubernetes Secret.
-bool has_bare_base64(std::string_view text) {
-  constexpr std::size_t line_bytes_min = 60;
-  constexpr std::string_view alphabet =
-      "0123456789abcdefABCDEFghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ+/=";
-  constexpr std::string_view hex_digits = alphabet.substr(0, 22);
+// The lines of a PEM file that belong to no block.
+std::string comments_of(std::string_view text) {
+  std::string comments;
   bool in_block = false;
-  for (const auto each : std::views::split(text, '\n')) {
-    const std::string_view line = trimmed(std::string_view(each), line_padding);
-    in_block = line.contains(begin_mark) || (in_block && !line.contains(end_mark));
-    const bool encoded = line.find_first_not_of(alphabet) == line.npos &&
-                         line.find_first_not_of(hex_digits) != line.npos;
-    if (!in_block && encoded && line.size() >= line_bytes_min) return true;
+  for (const std::string_view line : split_at(text, "\n")) {
+    in_block = in_block || line.contains(begin_mark);
+    if (!in_block) comments.append(line).push_back('\n');
+    in_block = in_block && !line.contains(end_mark);
+  }
+  return comments;
+}
+
+bool is_alphanumeric(char c) {
+  return std::isalnum(c, std::locale::classic());
+}
+
+// A word of base64 as long as a line of a block, unless it is a hex digest.
+bool has_base64(std::string_view text) {
+  constexpr std::size_t word_bytes_min = 60;
+  const auto is_digit = [](char c) { return is_alphanumeric(c) || c == '+' || c == '/'; };
+  auto words =
+      std::views::chunk_by(text, [&](char a, char b) { return is_digit(a) && is_digit(b); });
+  for (const auto each : words) {
+    const std::string_view word(each);
+    if (word.size() >= word_bytes_min &&
+        word.find_first_not_of("0123456789abcdefABCDEF") != word.npos)
+      return true;
   }
   return false;
 }
@@ -97,22 +111,18 @@ std::string signature_of(const CrlPtr& list) {
                               static_cast<std::size_t>(::ASN1_STRING_length(signature))));
 }
 
-// The output of `openssl crl -text` is a comment only if the file has the list that it describes.
-// Otherwise the member would admit certificates that the file shows as revoked. A description ends
-// with the signature, which identifies its list.
-bool describes_missing_list(std::string_view text, const std::vector<CrlPtr>& lists) {
-  std::vector<std::string> descriptions;
-  for (const std::string_view each : split_at(text, "\n")) {
-    const std::string_view line = trimmed(each, line_padding);
-    if (line == "Certificate Revocation List (CRL):") descriptions.emplace_back();
-    if (!descriptions.empty()) descriptions.back() += line;
-  }
-  for (std::string& description : descriptions) {
-    std::erase(description, ':');
-    const auto is_described = [&description](const CrlPtr& list) {
-      return description.contains(signature_of(list));
-    };
-    if (std::ranges::none_of(lists, is_described)) return true;
+// Safety: a comment may show no list that the file lacks, or the member would admit certificates
+// that the file shows as revoked. It shows one encoded, as in a Kubernetes Secret, or described by
+// `openssl crl -text`, where the signature follows the entries. Only letters and digits count, so
+// that labels, quotes and indentation change nothing.
+bool shows_other_list(std::string comments, const std::vector<CrlPtr>& lists) {
+  if (has_base64(comments)) return true;
+  std::erase_if(comments, std::not_fn(is_alphanumeric));
+  constexpr std::string_view heading = "RevokedCertificates";
+  for (const auto part : std::views::split(comments, heading) | std::views::drop(1)) {
+    const std::string_view rest(part);
+    const auto is_shown = [rest](const CrlPtr& list) { return rest.contains(signature_of(list)); };
+    if (std::ranges::none_of(lists, is_shown)) return true;
   }
   return false;
 }
@@ -196,7 +206,6 @@ KeyPtr parse_key(std::string_view content) {
 
 std::vector<CrlPtr> parse_crls(std::string_view content) {
   std::vector<CrlPtr> lists;
-  if (has_bare_base64(content)) return lists;
   for (const Block& block : blocks_of(content).value_or(std::vector<Block>())) {
     if (block.label == PEM_STRING_X509) continue;
     // A DER file may hold several. An editor may have added a line break.
@@ -209,7 +218,7 @@ std::vector<CrlPtr> parse_crls(std::string_view content) {
     ::ERR_clear_error();
   }
   if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; }) ||
-      describes_missing_list(content, lists))
+      (content.contains(begin_mark) && shows_other_list(comments_of(content), lists)))
     lists.clear();
   return lists;
 }

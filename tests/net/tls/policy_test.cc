@@ -98,7 +98,7 @@ TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
   const std::string body = block.substr(0, block.find("-----END")).substr(block.find('\n') + 1);
   for (const std::string& bare :
        {body, "\xef\xbb\xbf" + encode_base64(list) + "\r\n", body.substr(0, 60) + "\n",
-        encode_base64("Issuer: x\n" + block) + "\n"}) {
+        encode_base64("Issuer: x\n" + block) + "\n", "  ca.crl: " + encode_base64(block) + "\n"}) {
     EXPECT_TRUE(parse_crls(block + bare).empty()) << bare;
     EXPECT_TRUE(parse_crls(bare + block).empty()) << bare;
   }
@@ -113,6 +113,13 @@ TEST_F(TlsPolicyTest, ADescribedListMustBeInTheFile) {
   EXPECT_EQ(parse_crls(described + description_of(second) + armoured("X509 CRL", second)).size(),
             2U);
   EXPECT_TRUE(parse_crls(described + description_of(second)).empty());
+  const std::string text = description_of(second);
+  std::string quoted = "# " + text;
+  replace_all(quoted, "\n", "\n# ");
+  for (const std::string& edited : {"CA two: " + text, text.substr(text.find('\n')), quoted}) {
+    EXPECT_TRUE(parse_crls(described + edited).empty()) << edited;
+    EXPECT_EQ(parse_crls(described + edited + "\n" + armoured("X509 CRL", second)).size(), 2U);
+  }
   const std::string same_serial = list_revoking(own.certificate, other.key);
   EXPECT_TRUE(parse_crls(described + description_of(same_serial)).empty());
   std::string mismatched = description_of(second) + armoured("X509 CRL", first);
