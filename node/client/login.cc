@@ -15,8 +15,9 @@ Outcome<std::string> read_token(const std::string& path) {
   if (token.starts_with("\xef\xbb\xbf")) token.erase(0, 3);
   const bool printable = std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
   if (!token.empty() && printable) return token;
-  return refused("cannot read a token from " + path + ": expected ASCII text",
-                 Code::invalid_argument);
+  return refused(
+      "cannot read a token from " + path + ": expected ASCII text; save a UTF-16 file as UTF-8",
+      Code::invalid_argument);
 }
 
 }  // namespace

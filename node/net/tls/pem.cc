@@ -41,8 +41,9 @@ std::size_t occurrences(std::string_view text, std::string_view mark) {
 // file must be text, and each BEGIN and each END must belong to a block, or a CA or a revocation
 // list would be dropped.
 Result<std::vector<Block>> blocks_of(std::string_view content) {
-  if (content.find(begin_mark) == std::string_view::npos)
-    return std::vector{Block{"", false, std::string(content)}};
+  if (content.starts_with("\xff\xfe") || content.starts_with("\xfe\xff"))
+    return fail(Code::invalid_argument, "the file is UTF-16: save it as UTF-8");
+  if (!content.contains(begin_mark)) return std::vector{Block{"", false, std::string(content)}};
   Result<std::string> decoded = decode_written_text(content);
   if (!decoded) return tl::unexpected(decoded.error());
   Block whole{"", false, *std::move(decoded)};
