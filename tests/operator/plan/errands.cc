@@ -217,8 +217,10 @@ void Errands::look_after_takeover(const api::Cluster& seen) {
   const std::uint64_t version = import_ && !changed ? import_->version : 0;
   if (step != TakeoverStep::nothing) {
     // What is not answered is a failure, and ends the round.
-    const auto request = [this, step, version, read_only = seen.takeover.read_only] {
-      take(step, version, read_only);
+    const auto request = [this, step, version, read_only = seen.takeover.read_only,
+                          target = target_] {
+      // The members refuse to close a target that has left the state in which it was seen.
+      if (step != TakeoverStep::close_target || target_ == target) take(step, version, read_only);
     };
     if (!arrives(request)) return;
     request();
