@@ -50,8 +50,6 @@ if(ASPEN_SANITIZE AND NOT ASPEN_FUZZ)
   set(ASPEN_SMALL -O0)
 elseif(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT ASPEN_SANITIZE)
   set(ASPEN_SMALL -Os)
-elseif(CMAKE_BUILD_TYPE STREQUAL "Debug")
-  set(ASPEN_SMALL -O0)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # It collects its garbage at twice as many KiB, which few files reach.

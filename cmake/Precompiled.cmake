@@ -7,7 +7,7 @@ set(ASPEN_STANDARD_HEADERS
     <functional> <map> <memory> <mutex> <optional> <set> <span> <stop_token> <string> <string_view>
     <thread> <unordered_map> <utility> <variant> <vector>)
 # A precompiled header also slows down each source that does not need it. Nearly all that is
-# built with ASPEN_SMALL needs protobuf or JSON, and few other targets do.
+# optimised for size needs protobuf or JSON, and few other targets do.
 set(ASPEN_LIBRARY_HEADERS
     <filesystem> <fstream> <google/protobuf/generated_message_bases.h> <google/protobuf/message.h>
     <nlohmann/json.hpp>)
@@ -34,7 +34,7 @@ function(aspen_precompile_for target)
   set(kind standard)
   if(aspen_test_main IN_LIST libraries)
     set(kind gtest)
-  elseif(level AND level STREQUAL ASPEN_SMALL)
+  elseif(level STREQUAL "-Os")
     set(kind libraries)
   endif()
 
