@@ -58,6 +58,10 @@ plan::TakeoverJob observe_import(const Json& job, const std::vector<Json>& pods)
   out.suspended = is_true(job, {"spec", "suspend"});
   out.over = !annotation_of(job, plan::over_annotation).empty();
   out.orphaned = !has_controller(job);
+  for (const Json& container : list_field(job, {"spec", "template", "spec", "containers"})) {
+    const auto is_fenced = [](const Json& word) { return word == plan::fenced_argument; };
+    out.fenced = out.fenced || std::ranges::any_of(list_field(container, {"args"}), is_fenced);
+  }
   // The Job's condition follows its pod a second later, and clients cannot write until then.
   if (condition_that_holds(job, "Complete") != nullptr ||
       std::ranges::any_of(pods, has_succeeded)) {

@@ -37,7 +37,7 @@ std::vector<std::string> arguments_of(const api::Cluster& cluster) {
                     copied_file, "--report", report_file});
   // With spec.image the Job runs the members' aspenctl, which in 0.5.0 has neither flag.
   if (cluster.takeover.read_only) {
-    arguments.emplace_back("--managed");
+    arguments.emplace_back(fenced_argument);
   } else if (cluster.spec.image.empty()) {
     arguments.emplace_back("--allow-writes");
   }
@@ -89,8 +89,10 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
     plan.step = TakeoverStep::end_job;
   } else if (cluster.status.cluster_id.empty() || target == MigrationTarget::unknown) {
     return plan;  // the claims may be of a former cluster, and be deleted yet
-  } else if (target == MigrationTarget::closed || awaits_fence(cluster, target) || never_stopped) {
+  } else if (const bool fenced = target == MigrationTarget::closed || awaits_fence(cluster, target);
+             fenced || never_stopped) {
     plan.record.phase = TakeoverPhase::copying;
+    plan.record.read_only = fenced || job->fenced;
   } else if (succeeded) {
     plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
   } else if (!job || !job->runs) {
@@ -165,8 +167,17 @@ TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJo
     return plan;
   }
   if (target == MigrationTarget::closed) plan.step = TakeoverStep::open_target;
-  plan.record = {TakeoverPhase::stopped, 0, why + ": the keys copied so far are kept"};
+  const bool copied = plan.record.phase != TakeoverPhase::pending;
+  plan.record = {TakeoverPhase::stopped, 0,
+                 copied ? why + ": the keys copied so far are kept" : why};
   return plan;
+}
+
+// Safety: only such a migration may import into a cluster that was open. No version decides it,
+// because the members' version is unknown at times. This operator never writes such a record for a
+// new migration: it leaves Pending only with `read_only`, which stays until the end.
+bool began_unfenced(const api::TakeoverRecord& record) {
+  return record.phase != TakeoverPhase::pending && !record.read_only;
 }
 
 // follow(), with the fence set before the Job and lifted after it.
@@ -181,16 +192,16 @@ TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<Take
     if (closed) plan.step = TakeoverStep::open_target;
     return plan;
   }
+  if (target == MigrationTarget::open && !began_unfenced(plan.record)) {
+    return abandon(cluster, job, target,
+                   plan.record.read_only
+                       ? "the cluster was opened to writes, or downgraded, before the cutover"
+                       : "the cluster was initialized without spec.bootstrap.etcd or by 0.5.0, so "
+                         "clients may have written to it; migrate into a new cluster");
+  }
+  // Of a migration that began with members of 0.5.0, once they are upgraded.
   const std::string& version = cluster.status.version;
   const bool can_fence = !version.empty() && !lacks_import_fence(version);
-  // Safety: such members are initialized read-only for a migration. If they are open before it has
-  // begun, the field was absent at that moment, and clients may have written.
-  const bool expects_closed =
-      plan.record.read_only || (can_fence && plan.record.phase == TakeoverPhase::pending);
-  if (target == MigrationTarget::open && expects_closed)
-    return abandon(cluster, job, target,
-                   "the cluster was opened to writes, or downgraded, before the cutover");
-  // Of a migration that began with members of 0.5.0, once they are upgraded.
   const bool ends = job && (job->over || cluster.spec.etcd->switches);
   const bool upgraded = can_fence && !ends;
   if (target == MigrationTarget::awaiting || (!closed && upgraded)) {

@@ -10,7 +10,7 @@
 // Safety: for the same reason no client writes before the cutover. Init leaves the cluster in a
 // role that takes no write, and the operator exchanges that for a fence of every key. The Job
 // writes under that fence but never sets or lifts it, so it can change nothing in an open cluster.
-// Only members of 0.5.0 have no such fence.
+// Only a migration that the operator of 0.5.0 began has no such fence.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +29,9 @@ inline constexpr const char* switch_annotation = "aspen.io/switch";
 
 // On the Job: it never runs again. A late request to let it run is over an older version.
 inline constexpr const char* over_annotation = "aspen.io/over";
+
+// The argument of a Job that writes only under the operator's fence.
+inline constexpr const char* fenced_argument = "--managed";
 
 // On the members' claims: status.etcd of a migration that is over, as JSON.
 inline constexpr const char* takeover_annotation = "aspen.io/migration";
@@ -54,6 +57,7 @@ struct TakeoverJob {
   std::string lingers{};
   std::string report;     // of the attempt that ended last
   bool orphaned = false;  // it has no owner: it may be of a former cluster, or a restored copy
+  bool fenced = false;    // it writes only under the operator's fence
 };
 
 // The members' claims, as the API server has them.

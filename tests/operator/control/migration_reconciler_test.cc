@@ -22,10 +22,14 @@ class MigrationReconcilerTest : public testing::Test {
                       {"status", "etcd", "phase"});
   }
   void ask(Json etcd) { world_.ask_for(1, {{"bootstrap", {{"etcd", std::move(etcd)}}}}); }
-  // The cluster gets its members, and a leader.
+  // The cluster gets its members and a leader, and the operator of 0.5.0 begins what is pending.
   void form() {
     world_.form(1);
     ask(wish);
+    Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+    if (!status.contains("etcd")) return;
+    status["etcd"]["phase"] = "Copying";
+    set_status(status);
   }
   // The members report a version that can fence every key.
   void upgrade() {
@@ -174,6 +178,18 @@ TEST_F(MigrationReconcilerTest, AClusterThatWasOpenedIsNeverWrittenOverAgain) {
   EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_FALSE(closed());
   EXPECT_TRUE(job().is_null());
+}
+
+TEST_F(MigrationReconcilerTest, NorIsItWrittenOverIfTheStatusIsLostAndTheJobStillRuns) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  ASSERT_FALSE(is_true(job(), {"spec", "suspend"}));
+  world_.nodes.target = api::MigrationTarget::open;
+  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  status.erase("etcd");
+  set_status(status);
+  for (int i = 0; i < 2; ++i) reconcile();
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_FALSE(closed());
 }
 
 TEST_F(MigrationReconcilerTest, TheFenceResumesAMigrationThatLostItsStatusAndJob) {
@@ -367,7 +383,7 @@ TEST_F(MigrationReconcilerTest, SaysWhyItsJobOrPodDoesNotStart) {
   EXPECT_EQ(reconcile(), "Pending");
   form();
   refuse(world_, "/jobs", 403, "exceeded quota");
-  EXPECT_EQ(reconcile(), "Pending");
+  EXPECT_EQ(reconcile(), "Copying");
   EXPECT_TRUE(has(world_.cluster().takeover.message, "exceeded quota"));
   world_.kube.fault = nullptr;
   for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");

@@ -119,7 +119,8 @@ void Errands::change_mind() {
 // ---- the operator
 
 void Errands::pass() {
-  const api::Cluster seen = cached();
+  api::Cluster seen = cached();
+  if (rough_ && now_ % 3 == 0) seen.status.version.clear();  // as after an outage of all members
   // The planner of members: it waits until the takeover is written down.
   const bool waits = seen.spec.etcd && seen.takeover.phase == api::TakeoverPhase::none;
   if (cluster_.status.cluster_id.empty() && !waits && !seen.spec.paused) {
@@ -132,6 +133,10 @@ void Errands::pass() {
     const bool closed =
         cluster_.spec.etcd && !is_over(cluster_.takeover) && cluster_.status.version == "0.6.0";
     if (closed) target_ = api::MigrationTarget::awaiting;
+    // The operator of 0.5.0 began it, without a fence.
+    if (cluster_.status.version == "0.5.0" &&
+        cluster_.takeover.phase == api::TakeoverPhase::pending)
+      cluster_.takeover.phase = api::TakeoverPhase::copying;
     // It was made for itself: people use it from now on.
     others_write_ = !closed && cluster_.takeover.phase == api::TakeoverPhase::none;
   }
@@ -204,6 +209,7 @@ void Errands::look_after_takeover(const api::Cluster& seen) {
     job->outdated = seen.spec.etcd && seen.spec.etcd->endpoints.front() != import_->wish;
     job->suspended = import_->suspended;
     job->over = import_->over;
+    job->fenced = import_->managed;
     job->runs = !import_->suspended && !import_->succeeded;
   }
   const TakeoverPlan plan = plan_takeover(

@@ -56,6 +56,20 @@ TEST_F(TakeoverTest, MembersThatCannotRefuseWritesAreNotCreated) {
   EXPECT_EQ(plan.status.condition("Degraded")->reason, "MigrationRefused");
 }
 
+TEST_F(TakeoverTest, NoneBeginsInAnOpenClusterWhateverIsKnownOfItsVersion) {
+  api::Cluster& cluster = facts_.cluster;
+  cluster.takeover.phase = api::TakeoverPhase::pending;
+  cluster.status.cluster_id = "00000000000000c1";
+  for (const char* const type : {"Initialized", "Available"})
+    cluster.status.conditions.push_back({type, api::Truth::yes, "x", "", 0, 0});
+  for (const char* const version : {"", "0.5.0", "0.6.0"}) {
+    cluster.status.version = version;
+    const TakeoverPlan plan = plan_takeover(cluster, {}, {true}, api::MigrationTarget::open);
+    EXPECT_EQ(plan.step, TakeoverStep::nothing) << version;
+    EXPECT_EQ(plan.record.phase, api::TakeoverPhase::stopped) << version;
+  }
+}
+
 // Empty members of 0.5.0, of which the spec names only the image.
 Sample on_released_image() {
   Sample sample = Sample::unformed(3);
