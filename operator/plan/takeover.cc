@@ -192,9 +192,10 @@ TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<Take
     if (closed) plan.step = TakeoverStep::open_target;
     return plan;
   }
-  if (target == MigrationTarget::open && !began_unfenced(plan.record)) {
+  const bool was_fenced = plan.record.read_only || (job && job->fenced);
+  if (target == MigrationTarget::open && (was_fenced || !began_unfenced(plan.record))) {
     return abandon(cluster, job, target,
-                   plan.record.read_only
+                   was_fenced
                        ? "the cluster was opened to writes, or downgraded, before the cutover"
                        : "the cluster was initialized without spec.bootstrap.etcd or by 0.5.0, so "
                          "clients may have written to it; migrate into a new cluster");

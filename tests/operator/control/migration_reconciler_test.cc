@@ -192,6 +192,17 @@ TEST_F(MigrationReconcilerTest, NorIsItWrittenOverIfTheStatusIsLostAndTheJobStil
   EXPECT_FALSE(closed());
 }
 
+TEST_F(MigrationReconcilerTest, NorIfTheStatusHasLostOnlyReadOnly) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  world_.nodes.target = api::MigrationTarget::open;
+  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  status.at("etcd").erase("readOnly");
+  set_status(status);
+  reconcile();
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_FALSE(closed());
+}
+
 TEST_F(MigrationReconcilerTest, TheFenceResumesAMigrationThatLostItsStatusAndJob) {
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
   Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
