@@ -92,6 +92,7 @@ class Stage {
     start_pods();
     world_.run_nodes(replicas_);
     for (auto& [endpoint, report] : world_.nodes.reports) {
+      report.version = spec_.at("version").get<std::string>();
       report.disk_size_bytes = 1ULL << 30U;
       report.disk_free_bytes = report.disk_size_bytes / 2;
     }
@@ -227,6 +228,7 @@ WholeOperator::WholeOperator(const Scene& scene) {
 }
 
 void WholeOperator::work() {
+  world.nodes.target = api::MigrationTarget::closed;  // no migration begins in an open cluster
   static_cast<void>(world.pass());
   const std::stop_token stop = world.source.get_token();
   for (const auto& cluster : world.caches.store(control::resources::aspen_clusters).all()) {
