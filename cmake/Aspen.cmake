@@ -32,6 +32,9 @@ find_program(ASPEN_MOLD mold)
 if(ASPEN_MOLD AND NOT CMAKE_CROSSCOMPILING)
   # The mold of Debian 13 cannot read the linker script by which GCC adds libatomic.
   add_link_options(-fuse-ld=mold $<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
+  # If a program's code ends just before a page boundary, the mold of Debian 12 otherwise begins
+  # RELRO on an unmapped page, and the program cannot be loaded.
+  add_link_options(LINKER:-z,separate-code)
 endif()
 
 # Who works on a few files may prefer -DCMAKE_UNITY_BUILD=OFF.
