@@ -114,6 +114,17 @@ class HostilePeer : public testing::Test {
     ASSERT_FALSE(cluster.node(1).received.empty());
     EXPECT_EQ(cluster.node(1).received.back().payload, "ping");
   }
+  void link(HandshakingPeer& peer) {
+    for (int i = 0; i < 20; ++i) {
+      cluster.world.run_for(milliseconds(1));
+      peer.turn();
+    }
+    ASSERT_TRUE(peer.proven());
+    // Member 3 is the arbiter of this pair.
+    std::string admitted;
+    wire::encode_frame_head({wire::FrameType::admitted, GroupId(), "", ""}, admitted);
+    peer.raw().send(admitted);
+  }
   SimCluster cluster;
 };
 
@@ -162,14 +173,7 @@ TEST_F(HostilePeer, ProvenPeerThatSendsCastsBeforeItIsAdmittedIsRefused) {
 
 TEST_F(HostilePeer, CastWithATargetIsUnhandledAndTheLinkGoesOn) {
   HandshakingPeer peer(cluster, 100'000);
-  for (int i = 0; i < 20; ++i) {
-    cluster.world.run_for(milliseconds(1));
-    peer.turn();
-  }
-  ASSERT_TRUE(peer.proven());
-  std::string admitted;
-  wire::encode_frame_head({wire::FrameType::admitted, GroupId(), "", ""}, admitted);
-  peer.raw().send(admitted);
+  ASSERT_NO_FATAL_FAILURE(link(peer));
   for (const char* target : {"ear", ""}) {
     std::string meta;
     wire::encode_cast_head({test_cast, target}, meta);
@@ -211,15 +215,7 @@ TEST_F(HostilePeer, NonsenseHarmsNobody) {
 // A link whose bytes turn to nonsense is closed with a clear line; the others go on.
 TEST_F(HostilePeer, NonsenseAfterTheHandshakeEndsOnlyThatLink) {
   HandshakingPeer peer(cluster, 100'000);
-  for (int i = 0; i < 20; ++i) {
-    cluster.world.run_for(milliseconds(1));
-    peer.turn();
-  }
-  ASSERT_TRUE(peer.proven());
-  // Member 3 is the arbiter of this pair.
-  std::string admitted;
-  wire::encode_frame_head({wire::FrameType::admitted, GroupId(), "", ""}, admitted);
-  peer.raw().send(admitted);
+  ASSERT_NO_FATAL_FAILURE(link(peer));
   cluster.world.run_for(milliseconds(20));
   ASSERT_TRUE(cluster.node(1).ready.contains(NodeId(3)));
   std::string ping;

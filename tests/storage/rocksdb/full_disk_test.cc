@@ -6,7 +6,6 @@
 #include <atomic>
 #include <cerrno>
 #include <cstring>
-#include <thread>
 
 #include "tests/storage/rocksdb/store_fixture.h"
 #include "tests/support/eventually.h"
@@ -114,17 +113,9 @@ TEST_P(FullDisk, RefusesWritesUntilThereIsRoom) {
   EXPECT_TRUE(store->get("key" + std::to_string(written - 1))->has_value());
 
   disk->full = false;
-  constexpr int polls_max = 3000;
-  for (int i = 0; i < polls_max && !refused; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    refused = store->write(one_row("x", "1"));
-  }
-  ASSERT_TRUE(refused.has_value()) << refused.error().what;
+  ASSERT_TRUE(support::eventually([&] { return store->write(one_row("x", "1")).has_value(); }));
   ASSERT_TRUE(store->flush().has_value());
-  for (int i = 0; i < polls_max && !store->get_durable("x")->has_value(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
-  ASSERT_TRUE(store->get_durable("x")->has_value());
+  ASSERT_TRUE(support::eventually([&] { return store->get_durable("x")->has_value(); }));
   store.reset();
   store = must_open(options);
   EXPECT_EQ(**store->get("x"), "1");
