@@ -171,7 +171,7 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
   const api::MigrationTarget target = read.value_or(api::MigrationTarget::unknown);
   plan::TakeoverPlan plan = plan::plan_takeover(cluster, job, *claims, target);
   const ChangeResult changed =
-      read ? change_target(plan.step, cluster, target) : tl::unexpected(read.error());
+      read ? change_target(plan.step, cluster) : tl::unexpected(read.error());
   if (!changed && !claims->ended) {
     plan.record = cluster.takeover;
     if (plan.record.phase != TakeoverPhase::none)
@@ -205,17 +205,13 @@ TargetResult MigrationReconciler::read_target(const api::Cluster& cluster) {
   return ports_.nodes.read_target(*members);
 }
 
-ChangeResult MigrationReconciler::change_target(TakeoverStep step, const api::Cluster& cluster,
-                                                api::MigrationTarget target) {
+ChangeResult MigrationReconciler::change_target(TakeoverStep step, const api::Cluster& cluster) {
   if (step != TakeoverStep::close_target && step != TakeoverStep::open_target) return {};
   const std::optional<NodeTargets> members = member_targets(ports_.caches, cluster);
   if (!members || !ports_.leads())
     return tl::unexpected(ChangeFailure{{}, "the operator has lost its lease or its certificate"});
-  if (step == TakeoverStep::open_target)
-    return ports_.nodes.change_target(*members, TargetChange::open);
-  return ports_.nodes.change_target(*members, target == api::MigrationTarget::awaiting
-                                                  ? TargetChange::claim
-                                                  : TargetChange::close);
+  const bool opens = step == TakeoverStep::open_target;
+  return ports_.nodes.change_target(*members, opens ? TargetChange::open : TargetChange::claim);
 }
 
 ApiResult<void> MigrationReconciler::execute(TakeoverStep step, const api::Cluster& cluster,

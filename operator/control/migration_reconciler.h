@@ -51,8 +51,7 @@ class MigrationReconciler {
   // `unknown` if the plan does not need it, or the cluster cannot answer yet.
   [[nodiscard]] TargetResult read_target(const api::Cluster& cluster);
   // Takes the step if it is one for the members.
-  [[nodiscard]] ChangeResult change_target(plan::TakeoverStep step, const api::Cluster& cluster,
-                                           api::MigrationTarget target);
+  [[nodiscard]] ChangeResult change_target(plan::TakeoverStep step, const api::Cluster& cluster);
   [[nodiscard]] ApiResult<void> set_running(const Json& job, bool runs,
                                             const std::stop_token& stop);
   [[nodiscard]] ApiResult<void> write_status(const api::Cluster& cluster, const Object& resource,

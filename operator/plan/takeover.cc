@@ -34,13 +34,7 @@ std::vector<std::string> arguments_of(const api::Cluster& cluster) {
   arguments.insert(arguments.end(),
                    {"import", "etcd", "--from", endpoints, "--replace", "--follow", "--fence",
                     "--until-file", word_file, "--while-equal", equal_file, "--copied-file",
-                    copied_file, "--report", report_file});
-  // With spec.image the Job runs the members' aspenctl, which in 0.5.0 has neither flag.
-  if (cluster.takeover.read_only) {
-    arguments.emplace_back(fenced_argument);
-  } else if (cluster.spec.image.empty()) {
-    arguments.emplace_back("--allow-writes");
-  }
+                    copied_file, "--report", report_file, fenced_argument});
   if (!wish.secret.empty()) add_source_tls_flags(etcd_mount, arguments);
   return arguments;
 }
@@ -91,8 +85,8 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
     return plan;  // the claims may be of a former cluster, and be deleted yet
   } else if (const bool fenced = target == MigrationTarget::closed || awaits_fence(cluster, target);
              fenced || never_stopped) {
-    plan.record.phase = TakeoverPhase::copying;
-    plan.record.read_only = fenced || job->fenced;
+    plan.record.phase = TakeoverPhase::copying;  // in an open cluster, only to end the Job
+    plan.record.read_only = fenced;
   } else if (succeeded) {
     plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
   } else if (!job || !job->runs) {
@@ -160,7 +154,7 @@ TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJo
     return plan;
   }
   // Clients may write once the status says Stopped, and a running import would undo that.
-  if (job && job->runs && !plan.record.read_only) return plan;
+  if (job && job->runs && !job->fenced) return plan;
   if (target == MigrationTarget::unknown && !cluster.status.cluster_id.empty()) return plan;
   if (awaits_fence(cluster, target)) {
     plan.step = TakeoverStep::close_target;  // the way out of its role
@@ -169,15 +163,8 @@ TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJo
   if (target == MigrationTarget::closed) plan.step = TakeoverStep::open_target;
   const bool copied = plan.record.phase != TakeoverPhase::pending;
   plan.record = {TakeoverPhase::stopped, 0,
-                 copied ? why + ": the keys copied so far are kept" : why};
+                 copied ? why + " (the keys copied so far are kept)" : why};
   return plan;
-}
-
-// Safety: only such a migration may import into a cluster that was open. No version decides it,
-// because the members' version is unknown at times. This operator never writes such a record for a
-// new migration: it leaves Pending only with `read_only`, which stays until the end.
-bool began_unfenced(const api::TakeoverRecord& record) {
-  return record.phase != TakeoverPhase::pending && !record.read_only;
 }
 
 // follow(), with the fence set before the Job and lifted after it.
@@ -192,26 +179,18 @@ TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<Take
     if (closed) plan.step = TakeoverStep::open_target;
     return plan;
   }
-  const bool was_fenced = plan.record.read_only || (job && job->fenced);
-  if (target == MigrationTarget::open && (was_fenced || !began_unfenced(plan.record))) {
+  if (target == MigrationTarget::open) {
     return abandon(cluster, job, target,
-                   was_fenced
-                       ? "the cluster was opened to writes, or downgraded, before the cutover"
-                       : "the cluster was initialized without spec.bootstrap.etcd or by 0.5.0, so "
-                         "clients may have written to it; migrate into a new cluster");
+                   "the cluster accepts writes, which the migration would undo: it was opened "
+                   "before the cutover, or has run 0.5.0; migrate into a new cluster");
   }
-  // Of a migration that began with members of 0.5.0, once they are upgraded.
-  const std::string& version = cluster.status.version;
-  const bool can_fence = !version.empty() && !lacks_import_fence(version);
-  const bool ends = job && (job->over || cluster.spec.etcd->switches);
-  const bool upgraded = can_fence && !ends;
-  if (target == MigrationTarget::awaiting || (!closed && upgraded)) {
+  if (!closed) {
     plan.step = TakeoverStep::close_target;
     return plan;
   }
-  // The Job's arguments follow the record, so that comes first.
-  if (closed == plan.record.read_only) plan = follow(cluster, job);
-  plan.record.read_only = closed;
+  // The claims take their origin from the record, so that comes before the Job.
+  if (plan.record.read_only) plan = follow(cluster, job);
+  plan.record.read_only = true;
   return plan;
 }
 

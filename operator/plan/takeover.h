@@ -10,7 +10,8 @@
 // Safety: for the same reason no client writes before the cutover. Init leaves the cluster in a
 // role that takes no write, and the operator exchanges that for a fence of every key. The Job
 // writes under that fence but never sets or lifts it, so it can change nothing in an open cluster.
-// Only a migration that the operator of 0.5.0 began has no such fence.
+// The cluster itself decides, not the status or the Job: once it is open, no migration continues,
+// and it is never fenced again. That also ends a migration of 0.5.0, which has no fence.
 #pragma once
 
 #include <cstdint>

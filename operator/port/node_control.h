@@ -69,7 +69,6 @@ using RoleResult = tl::expected<api::RoleReport, ChangeFailure>;
 using TargetResult = tl::expected<api::MigrationTarget, ChangeFailure>;
 enum class TargetChange : std::uint8_t {
   claim,  // fences a cluster that is `awaiting`, and no other
-  close,  // fences a cluster that is `open`
   open,
 };
 

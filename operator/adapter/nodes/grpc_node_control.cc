@@ -234,7 +234,7 @@ TargetResult GrpcNodeControl::read_target(const NodeTargets& targets) {
 ChangeResult GrpcNodeControl::change_target(const NodeTargets& targets, TargetChange change) {
   aspen::v1::SetFenceRequest request;
   request.mutable_fence()->set_token(auth::operator_import_token);
-  if (change != TargetChange::open)
+  if (change == TargetChange::claim)
     request.mutable_fence()->set_state(aspen::v1::FENCE_STATE_RESTORING);
   request.set_require_empty(change == TargetChange::claim);
   return this->change(

@@ -22,14 +22,16 @@ class MigrationReconcilerTest : public testing::Test {
                       {"status", "etcd", "phase"});
   }
   void ask(Json etcd) { world_.ask_for(1, {{"bootstrap", {{"etcd", std::move(etcd)}}}}); }
-  // The cluster gets its members and a leader, and the operator of 0.5.0 begins what is pending.
+  // The cluster gets its members and a leader; a pending migration has fenced it.
   void form() {
     world_.form(1);
     ask(wish);
     Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
     if (!status.contains("etcd")) return;
-    status["etcd"]["phase"] = "Copying";
+    status["etcd"] = {{"phase", "Copying"}, {"readOnly", true}};
     set_status(status);
+    world_.nodes.target = api::MigrationTarget::closed;
+    upgrade();
   }
   // The members report a version that can fence every key.
   void upgrade() {
@@ -203,6 +205,36 @@ TEST_F(MigrationReconcilerTest, NorIfTheStatusHasLostOnlyReadOnly) {
   EXPECT_FALSE(closed());
 }
 
+TEST_F(MigrationReconcilerTest, NorIfTheJobIsLostAsWell) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  world_.nodes.target = api::MigrationTarget::open;
+  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  status.at("etcd").erase("readOnly");
+  set_status(status);
+  world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_FALSE(closed());
+  EXPECT_TRUE(job().is_null());
+}
+
+// Also after a rollback of the operator, in which 0.5.0 replaces the Job.
+TEST_F(MigrationReconcilerTest, AJobWithoutTheFenceEndsBeforeTheStatusSaysStopped) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  world_.nodes.target = api::MigrationTarget::open;
+  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  status.at("etcd").erase("readOnly");
+  set_status(status);
+  Json unfenced = job();
+  unfenced["spec"]["template"]["spec"]["containers"][0]["args"] = Json::array({"import"});
+  world_.kube.put(resources::jobs, unfenced);
+  play_pod({{"state", {{"running", Json::object()}}}});
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
+  world_.kube.erase(resources::pods, {"blue", "p"});
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_FALSE(closed());
+}
+
 TEST_F(MigrationReconcilerTest, TheFenceResumesAMigrationThatLostItsStatusAndJob) {
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
   Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
@@ -210,18 +242,6 @@ TEST_F(MigrationReconcilerTest, TheFenceResumesAMigrationThatLostItsStatusAndJob
   set_status(status);
   world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
   for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Copying");
-  EXPECT_TRUE(has(job().dump(), "--managed"));
-}
-
-TEST_F(MigrationReconcilerTest, OldMembersAreFencedOnceTheyAreUpgraded) {
-  ask(wish);
-  EXPECT_EQ(reconcile(), "Pending");
-  form();
-  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
-  EXPECT_TRUE(has(job().dump(), "--allow-writes"));
-  upgrade();
-  for (int i = 0; i < 4; ++i) EXPECT_EQ(reconcile(), "Copying");
-  EXPECT_EQ(world_.nodes.changes, std::vector<std::string>{"close"});
   EXPECT_TRUE(has(job().dump(), "--managed"));
 }
 
@@ -274,6 +294,7 @@ TEST_F(MigrationReconcilerTest, WithoutAStatusItsOwnImportGoesOnAndAnOrphanedOne
   status.erase("etcd");
   set_status(status);
   EXPECT_EQ(reconcile(), "Copying");
+  world_.nodes.target = api::MigrationTarget::open;
   Json orphan = job();
   orphan.at("metadata").erase("ownerReferences");
   world_.kube.put(resources::jobs, orphan);
@@ -304,8 +325,6 @@ TEST_F(MigrationReconcilerTest, EndsForGoodWithItsWish) {
   world_.ask_for(1, Json::object());
   EXPECT_EQ(reconcile(), "Copying");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
-  EXPECT_EQ(reconcile(), "Copying") << "who is told that it has stopped writes here";
-  world_.kube.erase(resources::pods, {"blue", "p"});
   EXPECT_EQ(reconcile(), "Stopped");
   ask(wish);
   EXPECT_EQ(reconcile(), "Stopped");

@@ -219,7 +219,7 @@ class ToldNodes final : public NodeControl {
   ChangeResult change_target(const NodeTargets& targets, TargetChange change) override {
     const bool opens = change == TargetChange::open;
     if (answer) target = opens ? api::MigrationTarget::open : api::MigrationTarget::closed;
-    return take(opens ? "open" : change == TargetChange::claim ? "claim" : "close", targets);
+    return take(opens ? "open" : "claim", targets);
   }
 
   api::MigrationTarget target = api::MigrationTarget::open;

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """spec.bootstrap.etcd with a real etcd: no write is acknowledged before the cutover or the removal
-of the field, and a migration that the operator of 0.5.0 began ends under today's.
+of the field, and a migration that the operator of 0.5.0 began stops under today's.
 Exit status 77: there is no etcd, or no release edc860c."""
 import os
 import pathlib
@@ -166,18 +166,16 @@ def deleted_and_applied_again(world, etcd):
 
 
 def begun_by_the_release(world, etcd):
-    kept, upgraded = (Migration(world, name, etcd, version="0.5.0") for name in ("kept", "rolled"))
-    for migration in (kept, upgraded):
-        migration.reach("Following")
+    migration = Migration(world, "kept", etcd, version="0.5.0")
+    migration.reach("Following")
     world.operator.kill()
     world.operator.start()
-    former = kept.owner
-    kept.until("a Job of today's image", lambda: kept.owner not in (None, former))
-    cut_over(kept, etcd)
-    world.patch("rolled", version="0.6.0")
-    upgraded.until("the fence", lambda: upgraded.status().get("readOnly"))
-    refuses(upgraded, "after the upgrade")
-    cut_over(upgraded, etcd)
+    migration.reach("Stopped")
+    check(migration.owner is None, "an import runs in a cluster that accepts writes")
+    check("0.5.0" in migration.status()["message"], "the status names the cause")
+    must(migration.ctl("put", "order", "paid"))
+    check("yes" in must(migration.ctl("get", "old")), "the copied keys are kept")
+    must(aspenctl(etcd.client[0], "put", "last", "etcd stays in service"))
 
 
 def refused_with_a_released_image(world, etcd):

@@ -87,7 +87,7 @@ void Errands::tick() {
 
 void Errands::change_mind() {
   touch();
-  switch (dice_.below(6)) {
+  switch (dice_.below(7)) {
     case 0:
       cluster_.spec.backup->keep = static_cast<int>(dice_.between(1, 5));
       break;
@@ -104,6 +104,12 @@ void Errands::change_mind() {
       if (cluster_.takeover.phase == api::TakeoverPhase::none || dice_.percent(20)) {
         cluster_.spec.etcd = api::TakeoverWish{{"other:2379"}, ""};
       }
+      break;
+    case 5:  // `import abort`, after which the status loses a field and the Job is deleted
+      if (target_ != api::MigrationTarget::closed || !dice_.percent(30)) break;
+      target_ = api::MigrationTarget::open;
+      cluster_.takeover.read_only = false;
+      import_.reset();
       break;
     default: {
       api::Backup backup;
@@ -135,8 +141,12 @@ void Errands::pass() {
     if (closed) target_ = api::MigrationTarget::awaiting;
     // The operator of 0.5.0 began it, without a fence.
     if (cluster_.status.version == "0.5.0" &&
-        cluster_.takeover.phase == api::TakeoverPhase::pending)
+        cluster_.takeover.phase == api::TakeoverPhase::pending) {
       cluster_.takeover.phase = api::TakeoverPhase::copying;
+      take(TakeoverStep::make_job, 0);
+      import_->managed = false;
+      import_->suspended = false;
+    }
     // It was made for itself: people use it from now on.
     others_write_ = !closed && cluster_.takeover.phase == api::TakeoverPhase::none;
   }
@@ -223,10 +233,9 @@ void Errands::look_after_takeover(const api::Cluster& seen) {
   const std::uint64_t version = import_ && !changed ? import_->version : 0;
   if (step != TakeoverStep::nothing) {
     // What is not answered is a failure, and ends the round.
-    const auto request = [this, step, version, read_only = seen.takeover.read_only,
-                          target = target_] {
+    const auto request = [this, step, version, target = target_] {
       // The members refuse to close a target that has left the state in which it was seen.
-      if (step != TakeoverStep::close_target || target_ == target) take(step, version, read_only);
+      if (step != TakeoverStep::close_target || target_ == target) take(step, version);
     };
     if (!arrives(request)) return;
     request();
@@ -240,7 +249,7 @@ void Errands::look_after_takeover(const api::Cluster& seen) {
   cluster_.takeover = plan.record;
 }
 
-void Errands::take(TakeoverStep step, std::uint64_t version, bool read_only) {
+void Errands::take(TakeoverStep step, std::uint64_t version) {
   using enum api::MigrationTarget;
   if (step == TakeoverStep::close_target || step == TakeoverStep::open_target) {
     if (step == TakeoverStep::close_target) target_ = closed;
@@ -249,7 +258,6 @@ void Errands::take(TakeoverStep step, std::uint64_t version, bool read_only) {
   }
   if (step == TakeoverStep::make_job && !import_) {  // otherwise the name is taken
     import_ = Import();
-    import_->managed = read_only;
     import_->version = ++last_uid_;
     import_->wish = cluster_.spec.etcd ? cluster_.spec.etcd->endpoints.front() : "gone";
   }

@@ -47,7 +47,7 @@ class Errands {
     bool succeeded = false;
     bool suspended = true;
     bool over = false;
-    bool managed = false;  // it can write only behind the fence
+    bool managed = true;  // it can write only behind the fence
     std::uint64_t version = 0;
     std::string wish{};
   };
@@ -59,7 +59,7 @@ class Errands {
   void look_after_takeover(const api::Cluster& seen);
   void take(const BackupStep& step);
   // `version`: of the Job as it was seen.
-  void take(TakeoverStep step, std::uint64_t version, bool read_only);
+  void take(TakeoverStep step, std::uint64_t version);
   // The cluster as the operator sees it.
   [[nodiscard]] const api::Cluster& cached();
   // False: the request is lost, or arrives later.
