@@ -9,7 +9,6 @@
 #include "operator/control/job_words.h"
 #include "operator/control/member_targets.h"
 #include "operator/control/observe.h"
-#include "operator/plan/release.h"
 
 namespace aspen::control {
 
@@ -198,7 +197,6 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
 TargetResult MigrationReconciler::read_target(const api::Cluster& cluster) {
   if (plan::is_final(cluster.takeover.phase) || cluster.spec.paused)
     return api::MigrationTarget::unknown;
-  if (plan::lacks_import_fence(cluster.status.version)) return api::MigrationTarget::open;
   if (!cluster.status.may_serve()) return api::MigrationTarget::unknown;
   const std::optional<NodeTargets> members = member_targets(ports_.caches, cluster);
   if (!members) return tl::unexpected(ChangeFailure{{}, "it has no client certificate yet"});
@@ -274,6 +272,10 @@ ApiResult<void> MigrationReconciler::write_status(const api::Cluster& cluster,
       ports_.api.patch(resources::aspen_clusters, {cluster.space, cluster.name}, patch, stop);
   if (!written && written.error().kind == ApiErrorKind::conflict) return {};  // the change wakes it
   if (!written) return tl::unexpected(written.error());
+  if (record.phase == TakeoverPhase::stopped && cluster.spec.etcd) {
+    ports_.events.record({EventType::warning, "MigrationStopped", "TakeOver", record.message,
+                          ObjectReference::of(*resource)});
+  }
   const bool restored = cluster.takeover.phase == TakeoverPhase::none;
   if (record.phase != TakeoverPhase::switched || restored) return {};
   Event event;

@@ -180,6 +180,7 @@ TEST_F(MigrationReconcilerTest, AClusterThatWasOpenedIsNeverWrittenOverAgain) {
   EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_FALSE(closed());
   EXPECT_TRUE(job().is_null());
+  EXPECT_EQ(world_.events_of("MigrationStopped").size(), 1U);
 }
 
 TEST_F(MigrationReconcilerTest, NorIsItWrittenOverIfTheStatusIsLostAndTheJobStillRuns) {
@@ -233,6 +234,14 @@ TEST_F(MigrationReconcilerTest, AJobWithoutTheFenceEndsBeforeTheStatusSaysStoppe
   world_.kube.erase(resources::pods, {"blue", "p"});
   EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_FALSE(closed());
+}
+
+TEST_F(MigrationReconcilerTest, AnOldVersionInTheStatusStopsNoFencedMigration) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  status["version"] = "0.5.0";
+  set_status(status);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
 }
 
 TEST_F(MigrationReconcilerTest, TheFenceResumesAMigrationThatLostItsStatusAndJob) {
