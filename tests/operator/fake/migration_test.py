@@ -84,8 +84,9 @@ class Migration:
         if wanted is None:
             return
         if self.owner is None:
+            labels = job["spec"]["template"]["metadata"]["labels"]
             objects.create("pods", SPACE, {"spec": {}, "metadata": {
-                "name": self.job, "labels": {"job-name": self.job},
+                "name": self.job, "labels": {**labels, "job-name": self.job},
                 "ownerReferences": [owner_of("Job", job)]}})
             self.owner = wanted
             self._start(job)
