@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "node/actors/ractor/wire.h"
+#include "tests/support/checkout.h"
 
 namespace aspen::ractor {
 
@@ -33,7 +34,7 @@ struct Line {
 };
 
 [[nodiscard]] inline std::vector<Line> transcript(const std::string& name) {
-  std::ifstream file(std::string(ASPEN_RACTOR_TRANSCRIPTS) + "/" + name + ".txt");
+  std::ifstream file(in_checkout("tests/actors/ractor/transcripts/" + name + ".txt"));
   std::vector<Line> lines;
   std::string direction;
   std::string kind;

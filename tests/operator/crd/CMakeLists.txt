@@ -1,8 +1,6 @@
 add_library(aspen_spec_samples STATIC spec_samples.cc)
-target_link_libraries(aspen_spec_samples PUBLIC aspen_operator_plan)
+target_link_libraries(aspen_spec_samples PUBLIC aspen_operator_plan aspen_test_checkout)
 target_compile_options(aspen_spec_samples PRIVATE ${ASPEN_WARNINGS} -O1)
-target_compile_definitions(aspen_spec_samples PUBLIC
-  ASPEN_CRD="${CMAKE_SOURCE_DIR}/charts/aspen/files/aspenclusters.yaml")
 
 aspen_test(crd_schema_test LABEL unit DEPS aspen_spec_samples
            DEFINITIONS ASPEN_PROJECT_VERSION="${PROJECT_VERSION}")

@@ -13,12 +13,13 @@
 #include "operator/api/aspen_cluster.h"
 #include "operator/plan/pod_design.h"
 #include "tests/operator/crd/spec_samples.h"
+#include "tests/support/checkout.h"
 
 namespace aspen::api {
 namespace {
 
 std::string text_of_crd() {
-  std::ifstream file(ASPEN_CRD);
+  std::ifstream file(in_checkout("charts/aspen/files/aspenclusters.yaml"));
   return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
 }
 
@@ -83,7 +84,7 @@ TEST(Schema, FillsInWhatDecodingFillsIn) {
 // Goal: the programs, the chart, the default of spec.version and the changelog name one release.
 TEST(Schema, ChartAndChangelogHaveTheVersionOfThePrograms) {
   const std::string expected = ASPEN_PROJECT_VERSION;
-  const std::filesystem::path chart = std::filesystem::path(ASPEN_CRD).parent_path().parent_path();
+  const std::filesystem::path chart = in_checkout("charts/aspen");
   EXPECT_EQ(defaults_of_crd()["version"], expected);
   EXPECT_EQ(rest_of_line(chart / "Chart.yaml", "version: "), expected);
   EXPECT_EQ(rest_of_line(chart / "Chart.yaml", "appVersion: "), "\"" + expected + "\"");
@@ -154,8 +155,7 @@ TEST(Schema, AFieldRestartsPodsExactlyIfItChangesWhatTheyStartWith) {
 std::string restart_row(std::string field) {
   std::ranges::replace(field, '/', '.');
   for (; !field.empty(); field.erase(field.rfind('.'))) {
-    std::ifstream page(std::filesystem::path(ASPEN_CRD).parent_path() /
-                       "../../../docs/kubernetes/cluster.md");
+    std::ifstream page(in_checkout("docs/kubernetes/cluster.md"));
     bool in_table = false;
     for (std::string row; std::getline(page, row);) {
       in_table = row.starts_with(in_table ? "|" : "| Change | Effect on the pods |");

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "tests/support/checkout.h"
+
 namespace aspen::api {
 namespace {
 
@@ -89,7 +91,7 @@ FieldSample sample_at(const Json& whole, const std::string& path, const Json& va
 
 std::vector<Line> lines_of_crd() {
   std::vector<Line> lines;
-  std::ifstream file(ASPEN_CRD);
+  std::ifstream file(in_checkout("charts/aspen/files/aspenclusters.yaml"));
   for (std::string line; std::getline(file, line);) {
     const std::size_t depth = line.find_first_not_of(' ');
     const std::size_t colon = line.find(':');

@@ -1,7 +1,7 @@
 file(GLOB rule_tests CONFIGURE_DEPENDS *_test.cc)
 list(FILTER rule_tests EXCLUDE REGEX "worlds_test")
-aspen_test(operator_plan_test LABEL unit SOURCES ${rule_tests} DEPS aspen_operator_control
-           DEFINITIONS ASPEN_RELEASE_OBJECTS="${CMAKE_CURRENT_SOURCE_DIR}")
+aspen_test(operator_plan_test LABEL unit SOURCES ${rule_tests}
+           DEPS aspen_operator_control aspen_test_checkout)
 file(GLOB worlds_sources CONFIGURE_DEPENDS world*.cc errands.cc *_model.cc)
 list(FILTER worlds_sources EXCLUDE REGEX "worlds_(test|main)")
 aspen_program(operator-worlds SOURCES worlds_main.cc ${worlds_sources}

@@ -7,6 +7,7 @@
 
 #include "operator/control/adoption.h"
 #include "operator/plan/children.h"
+#include "tests/support/checkout.h"
 
 namespace aspen::plan {
 namespace {
@@ -31,7 +32,7 @@ Json resource(const Json& spec) {
 
 // Resources, and the objects that the operator of a release created for them.
 std::vector<Json> release_objects(const std::string& release) {
-  std::ifstream file(ASPEN_RELEASE_OBJECTS "/" + release + "_release.json");
+  std::ifstream file(in_checkout("tests/operator/plan/" + release + "_release.json"));
   return Json::parse(file).get<std::vector<Json>>();
 }
 

@@ -4,5 +4,4 @@ aspen_test(rocksdb_state_store_test LABEL contract
                    quota_file_system_test.cc bulk_read_test.cc blob_cache_test.cc
                    large_values_test.cc full_disk_test.cc
                    ${CMAKE_SOURCE_DIR}/tests/contract/state_store_contract.cc
-           DEPS aspen_rocksdb
-           DEFINITIONS ASPEN_MANIFEST_SAMPLE="${CMAKE_CURRENT_SOURCE_DIR}/rocksdb-9.10.manifest")
+           DEPS aspen_rocksdb aspen_test_checkout)

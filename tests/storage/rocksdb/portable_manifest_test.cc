@@ -8,6 +8,7 @@
 
 #include "node/base/limits.h"
 #include "node/storage/rocksdb/settings.h"
+#include "tests/support/checkout.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::storage::rocksdb {
@@ -67,7 +68,7 @@ class PortableManifest : public ::testing::Test {
     return make_settings(options);
   }();
   // Of the database of the last test, written by RocksDB 9.10 on the default file system.
-  const std::string sample = read(ASPEN_MANIFEST_SAMPLE);
+  const std::string sample = read(in_checkout("tests/storage/rocksdb/rocksdb-9.10.manifest"));
 };
 
 TEST_F(PortableManifest, ReplacesTheKeyTypeHoweverTheRecordsAreCut) {
