@@ -44,6 +44,14 @@ def wait_until(condition, what, limit_s=START_WAIT_S):
         time.sleep(POLL_S)
 
 
+def remove_while_in_use(folder):
+    """Deletes a folder in which a process may create a file meanwhile."""
+    def is_gone():
+        shutil.rmtree(folder, ignore_errors=True)
+        return not os.path.exists(folder)
+    wait_until(is_gone, f"{folder} is deleted")
+
+
 def http_get(address, path, timeout_s=30):
     """(status, body) of a plain HTTP page; OSError if nobody answers."""
     try:

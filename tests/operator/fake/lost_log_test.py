@@ -2,10 +2,10 @@
 """A member that exits because its log is missing is replaced. One that exits with the same status
 for another storage failure is left alone."""
 import pathlib
-import shutil
 import subprocess
 
 import sandbox
+from cluster import remove_while_in_use
 from verdict import check, must, run_main
 from workloads import BINARIES
 from world import SPACE, World, wait
@@ -42,7 +42,7 @@ def main():
         degraded("PodNotStarting")
         check(world.server.calls[("get", "pods/log")] > 0, "the exit status is not that of storage")
 
-        shutil.rmtree(log)
+        remove_while_in_use(log)
         log.mkdir(exist_ok=True)
         degraded("MemberLost")
         world.wait_ready(NAME, 3, 240)

@@ -60,6 +60,8 @@ def pass_a_minute(cluster, files):
     """A time with a value of its own before it and after it."""
     wait("changes are kept", lambda: kube.get("deployments", f"{cluster.name}-changes", NAMESPACE)[
         "status"].get("availableReplicas"), 120)
+    wait("the recovery window begins", lambda: cluster.resource()["status"].get(
+        "backup", {}).get("restorableFrom"), 180)
     cluster.etcdctl(files, "put", "said", "before")
     time.sleep(3)  # times are known to about a second
     minute = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")

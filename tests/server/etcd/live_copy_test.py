@@ -6,6 +6,7 @@ import shutil
 import unittest
 
 from members import MembersTest, run_once, start_cluster, wait_until
+from cluster import remove_while_in_use
 
 
 def copy_tree(source, target):
@@ -35,7 +36,7 @@ class LiveCopy(MembersTest):
         wait_until(attempt, "a copy")
 
     def roll_back(self):
-        shutil.rmtree(self.member)
+        remove_while_in_use(self.member)
         copy_tree(self.copy, self.member)
 
     def refuses(self, status, text):
