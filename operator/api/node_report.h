@@ -115,6 +115,7 @@ enum class MigrationTarget : std::uint8_t {
   awaiting,  // as Init leaves it: in the role `copying`, which takes no write
   closed,    // the operator's fence covers every key
   open,
+  standby,  // it was demoted, or follows another cluster: whether it is fenced shows once promoted
 };
 
 }  // namespace aspen::api

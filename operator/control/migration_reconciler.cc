@@ -38,29 +38,54 @@ bool has_ended(const Json& pod) {
   return phase == "Succeeded" || phase == "Failed";
 }
 
+std::string pod_description(const Json& pod) {
+  const std::string node = text_field(pod, {"spec", "nodeName"});
+  return "Pod " + text_field(pod, {"metadata", "name"}) + (node.empty() ? "" : " on " + node);
+}
+
 std::string lingering(const std::vector<Json>& pods, const std::string& job) {
   for (const Json& pod : pods) {
-    if (has_ended(pod) || (!is_deleting(pod) && is_controlled_by(pod, job))) continue;
-    const std::string node = text_field(pod, {"spec", "nodeName"});
-    return "Pod " + text_field(pod, {"metadata", "name"}) + (node.empty() ? "" : " on " + node);
+    if (!has_ended(pod) && (is_deleting(pod) || !is_controlled_by(pod, job)))
+      return pod_description(pod);
   }
   return {};
+}
+
+// `pod`: a pod or a pod template.
+bool imports_unfenced(const Json& pod) {
+  return std::ranges::any_of(list_field(pod, {"spec", "containers"}), [](const Json& container) {
+    const auto has = [&container](const char* wanted) {
+      return std::ranges::any_of(list_field(container, {"args"}),
+                                 [wanted](const Json& word) { return word == wanted; });
+    };
+    return has("import") && !has(plan::fenced_argument);
+  });
+}
+
+bool has_migration(const api::Cluster& cluster) {
+  return cluster.spec.etcd || cluster.takeover.phase != TakeoverPhase::none;
+}
+
+// The import may outlive the resource that asked for it.
+bool has_import_objects(const Caches& caches, const NamespacedName& cluster) {
+  const auto is_of_import = [](const Object& object) {
+    return text_field(*object, {"metadata", "labels", "app.kubernetes.io/component"}) == "takeover";
+  };
+  return std::ranges::any_of(caches.store(resources::jobs).of_cluster(cluster), is_of_import) ||
+         std::ranges::any_of(caches.store(resources::job_pods).of_cluster(cluster), is_of_import);
 }
 
 // `pods`: those that the Job controls.
 plan::TakeoverJob observe_import(const Json& job, const std::vector<Json>& pods) {
   using State = plan::TakeoverJob::State;
   plan::TakeoverJob out;
-  out.runs = !std::ranges::all_of(pods, has_ended);
   out.report = newest_message(pods).text;
   const Json* const failed = condition_that_holds(job, "Failed");
   out.suspended = is_true(job, {"spec", "suspend"});
   out.over = !annotation_of(job, plan::over_annotation).empty();
   out.orphaned = !has_controller(job);
-  for (const Json& container : list_field(job, {"spec", "template", "spec", "containers"})) {
-    const auto is_fenced = [](const Json& word) { return word == plan::fenced_argument; };
-    out.fenced = out.fenced || std::ranges::any_of(list_field(container, {"args"}), is_fenced);
-  }
+  const Json* const pod_template = field(job, {"spec", "template"});
+  out.unfenced = pod_template != nullptr && imports_unfenced(*pod_template);
   // The Job's condition follows its pod a second later, and clients cannot write until then.
   if (condition_that_holds(job, "Complete") != nullptr ||
       std::ranges::any_of(pods, has_succeeded)) {
@@ -82,9 +107,8 @@ ReconcileResult MigrationReconciler::reconcile(const NamespacedName& key,
   if (resource == nullptr) return {};
   // ClusterReconciler reports an invalid resource.
   const auto cluster = api::decode_cluster(*resource);
-  const bool migrates = cluster && !cluster->deleting &&
-                        (cluster->spec.etcd || cluster->takeover.phase != TakeoverPhase::none);
-  if (!migrates) return {};
+  if (!cluster || cluster->deleting) return {};
+  if (!has_migration(*cluster) && !has_import_objects(ports_.caches, key)) return {};
   if (!ports_.leads()) return {true, migration_retry};
   const ApiResult<bool> cutover = advance(*cluster, resource, stop);
   const std::string error = cutover ? "" : to_string(cutover.error());
@@ -96,7 +120,7 @@ ReconcileResult MigrationReconciler::reconcile(const NamespacedName& key,
   return {false, cluster->takeover.phase == TakeoverPhase::copying ? job_recheck : Duration()};
 }
 
-ApiResult<std::optional<MigrationReconciler::ImportJob>> MigrationReconciler::find_job(
+ApiResult<MigrationReconciler::ImportObjects> MigrationReconciler::find_import(
     const api::Cluster& cluster, const std::stop_token& stop) {
   const std::string name = plan::takeover_name(cluster);
   const auto jobs =
@@ -106,15 +130,40 @@ ApiResult<std::optional<MigrationReconciler::ImportJob>> MigrationReconciler::fi
     return text_field(each, {"metadata", "name"}) == name &&
            (!has_controller(each) || is_controlled_by(each, cluster.uid));
   });
-  if (job == jobs->items.end()) return std::optional<ImportJob>();
   auto pods = ports_.api.list(resources::pods, {cluster.space, "job-name=" + name, {}}, stop);
   if (!pods) return tl::unexpected(pods.error());
+  ImportObjects seen;
+  for (const Json& pod : pods->items) {
+    if (imports_unfenced(pod) && !has_ended(pod) && !has_succeeded(pod))
+      seen.unfenced_pods.push_back(pod);
+  }
+  if (job == jobs->items.end()) return seen;
   const std::string uid = uid_of(*job);
-  ImportJob seen{*job, {}, lingering(pods->items, uid)};
+  seen.job = *job;
+  seen.lingers = lingering(pods->items, uid);
   // Ignore the pods of an earlier Job with the same name.
   std::erase_if(pods->items, [&uid](const Json& pod) { return !is_controlled_by(pod, uid); });
   seen.pods = std::move(pods->items);
-  return std::optional(std::move(seen));
+  return seen;
+}
+
+plan::TakeoverImport MigrationReconciler::observe(const api::Cluster& cluster,
+                                                  const ImportObjects& seen,
+                                                  const std::stop_token& stop) {
+  plan::TakeoverImport out;
+  if (!seen.unfenced_pods.empty()) out.unfenced_pod = pod_description(seen.unfenced_pods.front());
+  if (seen.job.is_null()) return out;
+  plan::TakeoverJob& job = out.job.emplace(observe_import(seen.job, seen.pods));
+  job.lingers = seen.lingers;
+  if (job.state == plan::TakeoverJob::State::copies && !job.suspended) {
+    ClusterJobs::Memory memory;
+    const std::string obstacle = ClusterJobs(ports_, {cluster.space, cluster.name}, memory, stop)
+                                     .start_obstacle(seen.job, seen.pods);
+    if (!obstacle.empty()) job.report = "the import's pod cannot start: " + obstacle;
+  }
+  job.outdated =
+      cluster.spec.etcd && wish_hash(seen.job) != wish_hash(plan::takeover_job(cluster, defaults_));
+  return out;
 }
 
 ApiResult<plan::TakeoverClaims> MigrationReconciler::check_claims(const api::Cluster& cluster,
@@ -151,27 +200,15 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
   const ApiResult<void> marked = mark_claims(cluster, stop);
   const ApiResult<plan::TakeoverClaims> claims = check_claims(cluster, stop);
   if (!claims) return tl::unexpected(claims.error());
-  ApiResult<std::optional<ImportJob>> seen = find_job(cluster, stop);
+  const ApiResult<ImportObjects> seen = find_import(cluster, stop);
   if (!seen) return tl::unexpected(seen.error());
-  std::optional<plan::TakeoverJob> job;
-  if (*seen) {
-    job = observe_import((*seen)->job, (*seen)->pods);
-    job->lingers = (*seen)->lingers;
-    if (job->state == plan::TakeoverJob::State::copies && !job->suspended) {
-      ClusterJobs::Memory memory;
-      const std::string obstacle = ClusterJobs(ports_, {cluster.space, cluster.name}, memory, stop)
-                                       .start_obstacle((*seen)->job, (*seen)->pods);
-      if (!obstacle.empty()) job->report = "the import's pod cannot start: " + obstacle;
-    }
-    job->outdated = cluster.spec.etcd &&
-                    wish_hash((*seen)->job) != wish_hash(plan::takeover_job(cluster, defaults_));
-  }
   const TargetResult read = read_target(cluster);
   const api::MigrationTarget target = read.value_or(api::MigrationTarget::unknown);
-  plan::TakeoverPlan plan = plan::plan_takeover(cluster, job, *claims, target);
+  plan::TakeoverPlan plan =
+      plan::plan_takeover(cluster, observe(cluster, *seen, stop), *claims, target);
   const ChangeResult changed =
       read ? change_target(plan.step, cluster) : tl::unexpected(read.error());
-  if (!changed && !claims->ended) {
+  if (!changed && !claims->ended && !plan::is_final(cluster.takeover.phase)) {
     plan.record = cluster.takeover;
     if (plan.record.phase != TakeoverPhase::none)
       plan.record.message = "the cluster cannot be fenced or opened: " + changed.error().message;
@@ -195,12 +232,14 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
 }
 
 TargetResult MigrationReconciler::read_target(const api::Cluster& cluster) {
-  if (plan::is_final(cluster.takeover.phase) || cluster.spec.paused)
-    return api::MigrationTarget::unknown;
-  if (!cluster.status.may_serve()) return api::MigrationTarget::unknown;
+  if (!has_migration(cluster) || !cluster.status.may_serve()) return api::MigrationTarget::unknown;
   const std::optional<NodeTargets> members = member_targets(ports_.caches, cluster);
-  if (!members) return tl::unexpected(ChangeFailure{{}, "it has no client certificate yet"});
-  return ports_.nodes.read_target(*members);
+  const TargetResult read =
+      members ? ports_.nodes.read_target(*members)
+              : tl::unexpected(ChangeFailure{{}, "it has no client certificate yet"});
+  // Nothing waits for such a cluster, so it is not polled.
+  const bool idle = plan::is_final(cluster.takeover.phase) || cluster.spec.paused;
+  return read || !idle ? read : api::MigrationTarget::unknown;
 }
 
 ChangeResult MigrationReconciler::change_target(TakeoverStep step, const api::Cluster& cluster) {
@@ -213,10 +252,11 @@ ChangeResult MigrationReconciler::change_target(TakeoverStep step, const api::Cl
 }
 
 ApiResult<void> MigrationReconciler::execute(TakeoverStep step, const api::Cluster& cluster,
-                                             const std::optional<ImportJob>& seen,
+                                             const ImportObjects& seen,
                                              const std::stop_token& stop) {
-  ASPEN_ASSERT(seen || step == TakeoverStep::nothing || step == TakeoverStep::make_job ||
-               step == TakeoverStep::close_target || step == TakeoverStep::open_target);
+  ASPEN_ASSERT(!seen.job.is_null() ||
+               (step != TakeoverStep::run_job && step != TakeoverStep::end_job &&
+                step != TakeoverStep::remove_job));
   switch (step) {
     case TakeoverStep::nothing:
     case TakeoverStep::close_target:
@@ -226,22 +266,35 @@ ApiResult<void> MigrationReconciler::execute(TakeoverStep step, const api::Clust
       return made(ports_.api.create(resources::jobs, plan::takeover_job(cluster, defaults_), stop));
     case TakeoverStep::remove_job:
       return gone(ports_.api.remove(resources::jobs, {cluster.space, plan::takeover_name(cluster)},
-                                    {uid_of(seen->job)}, stop));
+                                    {uid_of(seen.job)}, stop));
     case TakeoverStep::run_job:
     case TakeoverStep::end_job:
-      return set_running(seen->job, step == TakeoverStep::run_job, stop);
+      return set_running(seen.job, step == TakeoverStep::run_job, stop);
+    case TakeoverStep::end_unfenced_pods:
+      return delete_pods(seen.unfenced_pods, stop);
     case TakeoverStep::say_switch:
       break;
   }
   Patch patch;
   patch.body["metadata"]["annotations"][plan::switch_annotation] = "yes";
-  for (const Json& pod : seen->pods) {
+  for (const Json& pod : seen.pods) {
     const bool signalled = !annotation_of(pod, plan::switch_annotation).empty();
     if (signalled) continue;
     const ApiResult<Json> patched =
         ports_.api.patch(resources::pods, namespaced_name(pod), patch, stop);
     const bool left = !patched && patched.error().kind == ApiErrorKind::not_found;
     if (!patched && !left) return tl::unexpected(patched.error());
+  }
+  return {};
+}
+
+ApiResult<void> MigrationReconciler::delete_pods(const std::vector<Json>& pods,
+                                                 const std::stop_token& stop) {
+  for (const Json& pod : pods) {
+    if (is_deleting(pod)) continue;
+    const ApiResult<void> removed =
+        gone(ports_.api.remove(resources::pods, namespaced_name(pod), {uid_of(pod)}, stop));
+    if (!removed) return removed;
   }
   return {};
 }

@@ -37,18 +37,21 @@ class MigrationReconciler {
   // Records on them that it is over.
   [[nodiscard]] ApiResult<void> mark_claims(const api::Cluster& cluster,
                                             const std::stop_token& stop);
-  struct ImportJob {
-    Json job;
-    std::vector<Json> pods;
-    std::string lingers;  // see plan::TakeoverJob
+  struct ImportObjects {
+    Json job;                         // null if the cluster has no import Job
+    std::vector<Json> pods;           // that the Job controls
+    std::vector<Json> unfenced_pods;  // of any Job or of none, that have not ended
+    std::string lingers;              // see plan::TakeoverJob
   };
-  // Null if the cluster has no import Job.
-  [[nodiscard]] ApiResult<std::optional<ImportJob>> find_job(const api::Cluster& cluster,
-                                                             const std::stop_token& stop);
+  [[nodiscard]] ApiResult<ImportObjects> find_import(const api::Cluster& cluster,
+                                                     const std::stop_token& stop);
+  [[nodiscard]] plan::TakeoverImport observe(const api::Cluster& cluster, const ImportObjects& seen,
+                                             const std::stop_token& stop);
   [[nodiscard]] ApiResult<void> execute(plan::TakeoverStep step, const api::Cluster& cluster,
-                                        const std::optional<ImportJob>& seen,
-                                        const std::stop_token& stop);
-  // `unknown` if the plan does not need it, or the cluster cannot answer yet.
+                                        const ImportObjects& seen, const std::stop_token& stop);
+  [[nodiscard]] ApiResult<void> delete_pods(const std::vector<Json>& pods,
+                                            const std::stop_token& stop);
+  // `unknown` if  // `unknown` if the plan does not need it, or the cluster cannot answer yet.
   [[nodiscard]] TargetResult read_target(const api::Cluster& cluster);
   // Takes the step if it is one for the members.
   [[nodiscard]] ChangeResult change_target(plan::TakeoverStep step, const api::Cluster& cluster);

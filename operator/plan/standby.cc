@@ -47,6 +47,8 @@ std::string standby_advice(const api::Cluster& cluster, const api::RoleReport& r
     return "spec.standby.promote.token is malformed: copy status.standby.demotionToken of the old "
            "primary";
   if (role == ClusterRole::primary) {
+    if (cluster.takeover.read_only && spec.demote == to_hex(report.timeline_id))
+      return "spec.standby.demote waits until the migration from etcd is finished or abandoned";
     const bool bootstrapped = (cluster.spec.restore || cluster.spec.etcd) && report.timeline == 1;
     return bootstrapped && spec.source ? "spec.bootstrap has made this cluster a primary: it "
                                          "follows spec.standby.source only after a demotion"
@@ -105,6 +107,8 @@ std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
   const api::StandbySpec& spec = *cluster.spec.standby;
   const std::string present = to_hex(report.timeline_id);
   if (report.role == ClusterRole::primary) {
+    // The promoted standby would inherit the migration's fence, and nobody would lift it.
+    if (cluster.takeover.read_only) return std::nullopt;
     // Members before 0.5.0 cannot be initialized as a standby.
     if (spec.demote != present && !is_new_standby(cluster, report)) return std::nullopt;
     return api::RoleChange{demote, report.timeline};

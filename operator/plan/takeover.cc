@@ -67,6 +67,11 @@ bool awaits_fence(const api::Cluster& cluster, MigrationTarget target) {
          !(cluster.spec.standby && cluster.spec.standby->source);
 }
 
+bool copies_from_primary(const api::Cluster& cluster, MigrationTarget target) {
+  return target == MigrationTarget::standby ||
+         (target == MigrationTarget::awaiting && !awaits_fence(cluster, target));
+}
+
 // The status has no record of a migration. Safety: only a cluster without data begins one, and only
 // one that no client has written to resumes it.
 TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
@@ -74,22 +79,22 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
   TakeoverPlan plan;
   ASPEN_ASSERT(cluster.takeover.phase == TakeoverPhase::none);
   if (!cluster.spec.etcd) return plan;
-  const bool own = job && !job->orphaned;
-  const bool succeeded = own && job->state == TakeoverJob::State::succeeded;
-  const bool never_stopped = own && !succeeded && !job->suspended && !job->over;
+  const bool succeeded = job && !job->orphaned && job->state == TakeoverJob::State::succeeded;
   if (!has_begun(cluster) && !claims.exist) {
     plan.record.phase = TakeoverPhase::pending;
   } else if (job && job->orphaned && !job->over) {
     plan.step = TakeoverStep::end_job;
   } else if (cluster.status.cluster_id.empty() || target == MigrationTarget::unknown) {
     return plan;  // the claims may be of a former cluster, and be deleted yet
-  } else if (const bool fenced = target == MigrationTarget::closed || awaits_fence(cluster, target);
-             fenced || never_stopped) {
-    plan.record.phase = TakeoverPhase::copying;  // in an open cluster, only to end the Job
-    plan.record.read_only = fenced;
+  } else if (target == MigrationTarget::closed || awaits_fence(cluster, target)) {
+    plan.record.phase = TakeoverPhase::copying;
+    plan.record.read_only = true;
   } else if (succeeded) {
     plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
-  } else if (!job || !job->runs) {
+  } else if (copies_from_primary(cluster, target)) {
+    plan.record = {TakeoverPhase::stopped, 0,
+                   "spec.bootstrap.etcd is ignored: the cluster is a standby"};
+  } else {
     plan.record = {TakeoverPhase::stopped, 0,
                    "spec.bootstrap.etcd is ignored: the cluster already has data"};
   }
@@ -143,6 +148,13 @@ TakeoverPlan follow(const api::Cluster& cluster, const std::optional<TakeoverJob
   return plan;
 }
 
+// Only a primary can be written to, or have its fence lifted.
+TakeoverPlan await_promotion(const api::Cluster& cluster) {
+  TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
+  plan.record.message = "the cluster was demoted: the migration waits until it is promoted";
+  return plan;
+}
+
 // Ends the Job, and then opens the cluster.
 TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
                      MigrationTarget target, const std::string& why) {
@@ -153,9 +165,8 @@ TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJo
     plan.step = TakeoverStep::end_job;
     return plan;
   }
-  // Clients may write once the status says Stopped, and a running import would undo that.
-  if (job && job->runs && !job->fenced) return plan;
   if (target == MigrationTarget::unknown && !cluster.status.cluster_id.empty()) return plan;
+  if (target == MigrationTarget::standby) return await_promotion(cluster);
   if (awaits_fence(cluster, target)) {
     plan.step = TakeoverStep::close_target;  // the way out of its role
     return plan;
@@ -173,6 +184,7 @@ TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<Take
   TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
   ASPEN_ASSERT(cluster.spec.etcd.has_value());
   ASPEN_ASSERT(target != MigrationTarget::unknown);
+  if (target == MigrationTarget::standby) return await_promotion(cluster);
   const bool closed = target == MigrationTarget::closed;
   if (job && !job->orphaned && job->state == TakeoverJob::State::succeeded) {
     plan = follow(cluster, job);
@@ -191,6 +203,27 @@ TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<Take
   // The claims take their origin from the record, so that comes before the Job.
   if (plan.record.read_only) plan = follow(cluster, job);
   plan.record.read_only = true;
+  return plan;
+}
+
+// The status says that the cluster is open, whichever operator wrote that.
+TakeoverStep finish(const std::optional<TakeoverJob>& job, MigrationTarget target) {
+  // A Job that succeeded is suspended too: a copy of it without its status would run again.
+  if (job && !job->over) return TakeoverStep::end_job;
+  return target == MigrationTarget::closed ? TakeoverStep::open_target : TakeoverStep::nothing;
+}
+
+// Null if no import runs, or can start, without the fence.
+std::optional<TakeoverPlan> end_unfenced(const api::Cluster& cluster,
+                                         const TakeoverImport& import) {
+  TakeoverPlan plan{TakeoverStep::end_job, cluster.takeover};
+  const std::optional<TakeoverJob>& job = import.job;
+  if (job && job->unfenced && !job->over && job->state != TakeoverJob::State::succeeded)
+    return plan;
+  if (import.unfenced_pod.empty()) return std::nullopt;
+  plan.step = TakeoverStep::end_unfenced_pods;
+  if (plan.record.phase != TakeoverPhase::none && !is_final(plan.record.phase))
+    plan.record.message = import.unfenced_pod + " has not terminated, and may undo clients' writes";
   return plan;
 }
 
@@ -230,17 +263,19 @@ bool is_final(TakeoverPhase phase) {
   return phase == TakeoverPhase::switched || phase == TakeoverPhase::stopped;
 }
 
-TakeoverPlan plan_takeover(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
+TakeoverPlan plan_takeover(const api::Cluster& cluster, const TakeoverImport& import,
                            const TakeoverClaims& claims, MigrationTarget target) {
   TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
+  const std::optional<TakeoverJob>& job = import.job;
   const bool has_id = !cluster.status.cluster_id.empty();
   ASPEN_ASSERT(!cluster.name.empty());
   ASPEN_ASSERT(!claims.ended || is_final(claims.ended->phase));
-  if (cluster.spec.paused) return plan;
+  if (const auto ending = end_unfenced(cluster, import)) return *ending;
+  // In an open cluster, all that is left to do is to end the Job and say so.
+  if (cluster.spec.paused && target != MigrationTarget::open) return plan;
   if (is_final(plan.record.phase) || (claims.ended && has_id)) {
     if (!is_final(plan.record.phase)) plan.record = *claims.ended;
-    // A Job that succeeded is suspended too: a copy of it without its status would run again.
-    if (job && !job->over) plan.step = TakeoverStep::end_job;
+    plan.step = finish(job, target);
   } else if (plan.record.phase == TakeoverPhase::none) {
     return without_record(cluster, job, claims, target);
   } else if (plan.record.phase == TakeoverPhase::pending && !has_id && claims.exist) {

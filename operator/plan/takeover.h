@@ -11,7 +11,10 @@
 // role that takes no write, and the operator exchanges that for a fence of every key. The Job
 // writes under that fence but never sets or lifts it, so it can change nothing in an open cluster.
 // The cluster itself decides, not the status or the Job: once it is open, no migration continues,
-// and it is never fenced again. That also ends a migration of 0.5.0, which has no fence.
+// and it is never fenced again. Once the migration is over, the fence is lifted.
+//
+// Safety: an import of 0.5.0 needs no fence, and overwrites what clients write. Its Job and its
+// pods are ended before any other step, whatever the spec and the status say.
 #pragma once
 
 #include <cstdint>
@@ -53,12 +56,18 @@ struct TakeoverJob {
   bool outdated = false;   // it was asked for something else
   bool suspended = false;  // it has no pods
   bool over = false;       // and never gets any: over_annotation
-  bool runs = false;       // a pod of it has not ended, whatever the Job says
   // One that is to end and has not, of this Job or of a former one of its name, for people.
   std::string lingers{};
   std::string report;     // of the attempt that ended last
   bool orphaned = false;  // it has no owner: it may be of a former cluster, or a restored copy
-  bool fenced = false;    // it writes only under the operator's fence
+  bool unfenced = false;  // it lacks fenced_argument
+};
+
+// What exists of the import.
+struct TakeoverImport {
+  std::optional<TakeoverJob> job{};
+  // A pod that lacks fenced_argument and has not ended, for people. It may belong to no Job.
+  std::string unfenced_pod{};
 };
 
 // The members' claims, as the API server has them.
@@ -73,6 +82,7 @@ enum class TakeoverStep : std::uint8_t {
   run_job,
   remove_job,
   end_job,
+  end_unfenced_pods,
   say_switch,
   close_target,
   open_target
@@ -82,8 +92,7 @@ struct TakeoverPlan {
   TakeoverStep step = TakeoverStep::nothing;
   api::TakeoverRecord record;
 };
-[[nodiscard]] TakeoverPlan plan_takeover(const api::Cluster& cluster,
-                                         const std::optional<TakeoverJob>& job,
+[[nodiscard]] TakeoverPlan plan_takeover(const api::Cluster& cluster, const TakeoverImport& import,
                                          const TakeoverClaims& claims = {},
                                          api::MigrationTarget target = api::MigrationTarget::open);
 // Whether Init must leave the cluster api::MigrationTarget::awaiting.

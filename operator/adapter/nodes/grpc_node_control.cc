@@ -218,7 +218,7 @@ TargetResult GrpcNodeControl::read_target(const NodeTargets& targets) {
   const RoleResult role = read_role(targets);
   if (!role) return tl::unexpected(role.error());
   if (role->role == ClusterRole::copying) return api::MigrationTarget::awaiting;
-  if (role->role != ClusterRole::primary) return api::MigrationTarget::open;
+  if (role->role != ClusterRole::primary) return api::MigrationTarget::standby;
   bool closed = false;
   const ChangeResult read = change(targets, [&closed](client::Client& client, Duration) {
     auto list = client.fences();

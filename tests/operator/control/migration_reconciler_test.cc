@@ -64,6 +64,28 @@ class MigrationReconcilerTest : public testing::Test {
     resource["status"] = status;
     world_.kube.put(resources::aspen_clusters, resource);
   }
+  // Removes a field of the status, as in "/etcd/readOnly".
+  void lose_status(const char* path) {
+    const Json patch = Json::array({{{"op", "remove"}, {"path", path}}});
+    set_status(world_.kube.get(resources::aspen_clusters, world_.key).at("status").patch(patch));
+  }
+  // As the operator of 0.5.0 leaves a migration: an open cluster, and an import without the fence.
+  void begin_unfenced() {
+    ASSERT_NO_FATAL_FAILURE(begin_fenced());
+    world_.nodes.target = api::MigrationTarget::open;
+    lose_status("/etcd/readOnly");
+    Json unfenced = job();
+    Json pod = unfenced["spec"]["template"];
+    pod["spec"]["containers"][0]["args"] = Json::array({"import"});
+    unfenced["spec"]["template"] = pod;
+    world_.kube.put(resources::jobs, unfenced);
+    pod["metadata"].update({{"namespace", "blue"}, {"name", "p"}});
+    pod["metadata"]["labels"]["job-name"] = "c-takeover";
+    world_.kube.put(resources::pods, pod);
+  }
+  [[nodiscard]] bool has_pod() const {
+    return !world_.kube.get(resources::pods, {"blue", "p"}).is_null();
+  }
   void play_job(const Json& status) {
     Json present = job();
     ASSERT_FALSE(present.is_null());
@@ -187,9 +209,7 @@ TEST_F(MigrationReconcilerTest, NorIsItWrittenOverIfTheStatusIsLostAndTheJobStil
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
   ASSERT_FALSE(is_true(job(), {"spec", "suspend"}));
   world_.nodes.target = api::MigrationTarget::open;
-  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
-  status.erase("etcd");
-  set_status(status);
+  lose_status("/etcd");
   for (int i = 0; i < 2; ++i) reconcile();
   EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_FALSE(closed());
@@ -198,9 +218,7 @@ TEST_F(MigrationReconcilerTest, NorIsItWrittenOverIfTheStatusIsLostAndTheJobStil
 TEST_F(MigrationReconcilerTest, NorIfTheStatusHasLostOnlyReadOnly) {
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
   world_.nodes.target = api::MigrationTarget::open;
-  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
-  status.at("etcd").erase("readOnly");
-  set_status(status);
+  lose_status("/etcd/readOnly");
   reconcile();
   EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_FALSE(closed());
@@ -209,9 +227,7 @@ TEST_F(MigrationReconcilerTest, NorIfTheStatusHasLostOnlyReadOnly) {
 TEST_F(MigrationReconcilerTest, NorIfTheJobIsLostAsWell) {
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
   world_.nodes.target = api::MigrationTarget::open;
-  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
-  status.at("etcd").erase("readOnly");
-  set_status(status);
+  lose_status("/etcd/readOnly");
   world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
   EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_FALSE(closed());
@@ -220,20 +236,80 @@ TEST_F(MigrationReconcilerTest, NorIfTheJobIsLostAsWell) {
 
 // Also after a rollback of the operator, in which 0.5.0 replaces the Job.
 TEST_F(MigrationReconcilerTest, AJobWithoutTheFenceEndsBeforeTheStatusSaysStopped) {
-  ASSERT_NO_FATAL_FAILURE(begin_fenced());
-  world_.nodes.target = api::MigrationTarget::open;
-  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
-  status.at("etcd").erase("readOnly");
-  set_status(status);
-  Json unfenced = job();
-  unfenced["spec"]["template"]["spec"]["containers"][0]["args"] = Json::array({"import"});
-  world_.kube.put(resources::jobs, unfenced);
-  play_pod({{"state", {{"running", Json::object()}}}});
-  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
+  ASSERT_NO_FATAL_FAILURE(begin_unfenced());
+  EXPECT_EQ(reconcile(), "Copying");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
-  world_.kube.erase(resources::pods, {"blue", "p"});
+  refuse(world_, "/pods/p", 500, "not now");
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
+  world_.kube.fault = nullptr;
+  EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(has(world_.cluster().takeover.message, "Pod p has not terminated"));
   EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_FALSE(closed());
+}
+
+TEST_F(MigrationReconcilerTest, APodWithoutTheFenceEndsAlsoWithoutItsJob) {
+  ASSERT_NO_FATAL_FAILURE(begin_unfenced());
+  world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
+  EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_FALSE(has_pod());
+  EXPECT_EQ(reconcile(), "Stopped");
+}
+
+TEST_F(MigrationReconcilerTest, AnImportWithoutTheFenceEndsWhileTheClusterIsPaused) {
+  ASSERT_NO_FATAL_FAILURE(begin_unfenced());
+  world_.ask_for(1, {{"paused", true}, {"bootstrap", {{"etcd", wish}}}});
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
+  EXPECT_FALSE(has_pod());
+  EXPECT_EQ(reconcile(), "Stopped");
+}
+
+TEST_F(MigrationReconcilerTest, AnImportWithoutTheFenceEndsThoughTheResourceKnowsOfNone) {
+  ASSERT_NO_FATAL_FAILURE(begin_unfenced());
+  world_.ask_for(1, Json::object());
+  lose_status("/etcd");
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "");
+  EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
+  EXPECT_FALSE(has_pod());
+}
+
+TEST_F(MigrationReconcilerTest, APauseLeavesAFencedMigrationAsItIs) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  world_.ask_for(1, {{"paused", true}});
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_FALSE(is_true(job(), {"spec", "suspend"})) << job().dump();
+  EXPECT_TRUE(closed());
+}
+
+// The operator of 0.5.0 finishes a migration without lifting the fence.
+TEST_F(MigrationReconcilerTest, TheFenceOfAFinishedMigrationIsLifted) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  status["etcd"] = {{"phase", "Switched"}};
+  set_status(status);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Switched");
+  EXPECT_FALSE(closed());
+}
+
+TEST_F(MigrationReconcilerTest, ADemotedClusterIsOpenedOnceItIsPromoted) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  world_.nodes.target = api::MigrationTarget::standby;
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(has(world_.cluster().takeover.message, "demoted"));
+  world_.ask_for(1, Json::object());
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Copying");
+  world_.nodes.target = api::MigrationTarget::closed;
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_FALSE(closed());
+}
+
+TEST_F(MigrationReconcilerTest, AStandbyIsNotWrittenOver) {
+  world_.form(1);
+  ask(wish);
+  world_.nodes.target = api::MigrationTarget::standby;
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_TRUE(has(world_.cluster().takeover.message, "is a standby"));
 }
 
 TEST_F(MigrationReconcilerTest, AnOldVersionInTheStatusStopsNoFencedMigration) {
@@ -246,9 +322,7 @@ TEST_F(MigrationReconcilerTest, AnOldVersionInTheStatusStopsNoFencedMigration) {
 
 TEST_F(MigrationReconcilerTest, TheFenceResumesAMigrationThatLostItsStatusAndJob) {
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
-  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
-  status.erase("etcd");
-  set_status(status);
+  lose_status("/etcd");
   world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
   for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Copying");
   EXPECT_TRUE(has(job().dump(), "--managed"));
@@ -299,15 +373,13 @@ TEST_F(MigrationReconcilerTest, WithoutAStatusItsOwnImportGoesOnAndAnOrphanedOne
   EXPECT_EQ(reconcile(), "Pending");
   form();
   for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
-  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
-  status.erase("etcd");
-  set_status(status);
+  lose_status("/etcd");
   EXPECT_EQ(reconcile(), "Copying");
   world_.nodes.target = api::MigrationTarget::open;
   Json orphan = job();
   orphan.at("metadata").erase("ownerReferences");
   world_.kube.put(resources::jobs, orphan);
-  set_status(status);
+  lose_status("/etcd");
   reconcile();
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"}));
   EXPECT_EQ(reconcile(), "Stopped");

@@ -54,6 +54,20 @@ TEST_F(StandbyReconcilerTest, AClusterWithoutTheFieldIsNotPolled) {
   EXPECT_FALSE(world_.cluster().standby.role);
 }
 
+TEST_F(StandbyReconcilerTest, ADemotionWaitsUntilAMigrationHasOpenedTheCluster) {
+  const auto migrate = [this](const Json& record) {
+    Json resource = world_.kube.get(resources::aspen_clusters, world_.key);
+    resource["status"]["etcd"] = record;
+    world_.kube.put(resources::aspen_clusters, resource);
+  };
+  form();
+  migrate({{"phase", "Following"}, {"readOnly", true}});
+  EXPECT_EQ(declare({{"demote", on(1)}}), Calls());
+  EXPECT_TRUE(world_.cluster().standby.message.contains("migration"));
+  migrate({{"phase", "Switched"}});
+  EXPECT_EQ(declare({{"demote", on(1)}}), Calls{"demote"});
+}
+
 TEST_F(StandbyReconcilerTest, ANewClusterStopsWritingFollowsAndMakesNoBackups) {
   const Json backup = {
       {"backup", {{"schedule", "@daily"}, {"changes", true}, {"to", {{"claim", "b"}}}}}};

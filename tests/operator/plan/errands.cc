@@ -219,11 +219,10 @@ void Errands::look_after_takeover(const api::Cluster& seen) {
     job->outdated = seen.spec.etcd && seen.spec.etcd->endpoints.front() != import_->wish;
     job->suspended = import_->suspended;
     job->over = import_->over;
-    job->fenced = import_->managed;
-    job->runs = !import_->suspended && !import_->succeeded;
+    job->unfenced = !import_->managed;
   }
   const TakeoverPlan plan = plan_takeover(
-      seen, job, {}, seen.status.may_serve() ? target_ : api::MigrationTarget::unknown);
+      seen, {job}, {}, seen.status.may_serve() ? target_ : api::MigrationTarget::unknown);
   if (plan.step == TakeoverStep::say_switch && !seen.spec.etcd->switches) {
     violated("it switches unasked");
   }
