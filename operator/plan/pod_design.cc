@@ -29,11 +29,20 @@ bool skips_release(const PodDesign& written, const api::Spec& spec) {
          !release_between(api::text_of(written.asked, "version"), spec.version).empty();
 }
 
+// Members of 0.5.0 check the list only for new connections, and without authentication an open one
+// has every right.
+bool revokes_by_restart(const api::Cluster& cluster) {
+  const std::string& version =
+      cluster.spec.image.empty() ? cluster.spec.version : cluster.status.version;
+  return is_before(version, "0.6.0") && !limits_certificates(cluster);
+}
+
 bool admits_revoked_clients(const Json& pod, const api::Cluster& cluster, const Present& present) {
   if (present.revocations.empty() || cluster.spec.tls != api::TlsMode::managed) return false;
   const std::string started_with =
       api::text_field(pod, {"metadata", "annotations", revocations_annotation});
   return !has_volume(pod.at("spec"), crl_volume) ||
+         (revokes_by_restart(cluster) && !started_with.starts_with(present.revocations)) ||
          (turns_auth_off(cluster) && started_with != restart_mark(cluster, present.revocations));
 }
 
@@ -87,7 +96,7 @@ PodDesign next_design(api::Cluster cluster, const Defaults& defaults, PodDesign 
     design.pod["metadata"]["annotations"][former_transport_annotation] =
         running + "/" + std::to_string(cluster.generation);
   }
-  if (turns_auth_off(cluster) && !present.revocations.empty())
+  if ((turns_auth_off(cluster) || revokes_by_restart(cluster)) && !present.revocations.empty())
     design.pod["metadata"]["annotations"][revocations_annotation] =
         restart_mark(cluster, present.revocations);
   return design;

@@ -1,7 +1,7 @@
 // Pods are drawn anew only when somebody asks for something that concerns them. Until then their
 // design stays as it was written, so that a newer operator, or one with other defaults, restarts
-// nobody. A revocation concerns pods that do not mount the revocation list, and all pods before
-// authentication goes off.
+// nobody. A revocation concerns pods that do not mount the revocation list, members of 0.5.0
+// without authentication, and all pods before authentication goes off.
 //
 // The design stands in an annotation of the StatefulSet. Safety: it decides what pods run, so it is
 // read from no object that people with fewer rights may edit, such as the ConfigMap.

@@ -98,6 +98,27 @@ TEST(PodDesignTest, MembersWithTlsReadTheRevocationList) {
   EXPECT_FALSE(reads_list({{"version", "0.6.0"}, {"tls", {{"mode", "Disabled"}}}}));
 }
 
+TEST(PodDesignTest, EachRevocationRestartsOnlyMembersThatWouldKeepTheClientsConnection) {
+  const auto restarts = [](const Json& spec) {
+    api::Cluster cluster = decode(resource(spec));
+    cluster.status.version = cluster.spec.version;
+    PodDesign design = draw_pods(cluster, released);
+    int count = 0;
+    for (const char* const revocations : {"", "first", "first", "second", "second"}) {
+      const Json written = stateful_set(cluster, design);
+      ++cluster.generation;
+      const PodDesign next = design_pods(cluster, released, {&written, nullptr, revocations});
+      count += next.pod == design.pod ? 0 : 1;
+      design = next;
+    }
+    return count;
+  };
+  EXPECT_EQ(restarts({{"version", "0.5.0"}}), 2);
+  EXPECT_EQ(restarts({{"version", "0.5.0"}, {"image", "own/node:1"}}), 2);
+  EXPECT_EQ(restarts({{"version", "0.5.0"}, {"auth", {{"enabled", true}}}}), 0);
+  EXPECT_EQ(restarts({{"version", "0.6.0"}}), 0);
+}
+
 TEST(EachRelease, GetsTheRevocationListWithItsFirstRevocation) {
   for (const Json& made : all_releases()) {
     const api::Cluster cluster = decode(made.at("cluster"));
