@@ -208,7 +208,8 @@ KeyPtr parse_key(std::string_view content) {
 std::vector<CrlPtr> parse_crls(std::string_view content) {
   std::vector<CrlPtr> lists;
   for (const Block& block : blocks_of(content).value_or(std::vector<Block>())) {
-    if (block.label == PEM_STRING_X509) continue;
+    if (block.label == PEM_STRING_X509 && decode_der<CertificatePtr, &::d2i_X509>(block.der))
+      continue;
     // A DER file may hold several. An editor may have added a line break.
     const auto* rest = reinterpret_cast<const unsigned char*>(block.der.data());
     const auto* const end = rest + block.der.size();

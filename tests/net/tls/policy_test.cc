@@ -94,6 +94,8 @@ TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
   EXPECT_EQ(parse_crls(own.certificate + armoured("X509 CRL", list) + armoured("CRL", list)).size(),
             2U);
   EXPECT_TRUE(parse_crls(armoured("X509 CRL", list) + armoured("PKCS7", "other")).empty());
+  EXPECT_EQ(parse_crls(armoured("X509 CRL", list) + armoured("CERTIFICATE", list)).size(), 2U);
+  EXPECT_TRUE(parse_crls(armoured("X509 CRL", list) + armoured("CERTIFICATE", "other")).empty());
   const std::string block = armoured("X509 CRL", list);
   const std::string body = block.substr(0, block.find("-----END")).substr(block.find('\n') + 1);
   for (const std::string& bare :
