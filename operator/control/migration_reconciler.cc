@@ -66,6 +66,18 @@ bool has_migration(const api::Cluster& cluster) {
   return cluster.spec.etcd || cluster.takeover.phase != TakeoverPhase::none;
 }
 
+// A resource that is missing, invalid or being deleted counts as one without a migration, so that
+// only an import without the fence is ended. ClusterReconciler reports an invalid one.
+api::Cluster cluster_to_migrate(const NamespacedName& key, const Object& resource) {
+  api::Cluster bare;
+  bare.space = key.space;
+  bare.name = key.name;
+  if (resource == nullptr) return bare;
+  bare.uid = uid_of(*resource);
+  auto decoded = api::decode_cluster(*resource);
+  return decoded && !decoded->deleting ? *std::move(decoded) : bare;
+}
+
 // The import may outlive the resource that asked for it.
 bool has_import_objects(const Caches& caches, const NamespacedName& cluster) {
   const auto is_of_import = [](const Object& object) {
@@ -104,20 +116,15 @@ plan::TakeoverJob observe_import(const Json& job, const std::vector<Json>& pods)
 ReconcileResult MigrationReconciler::reconcile(const NamespacedName& key,
                                                const std::stop_token& stop) {
   const Object resource = ports_.caches.store(resources::aspen_clusters).find(key);
-  if (resource == nullptr) return {};
-  // ClusterReconciler reports an invalid resource.
-  const auto cluster = api::decode_cluster(*resource);
-  if (!cluster || cluster->deleting) return {};
-  if (!has_migration(*cluster) && !has_import_objects(ports_.caches, key)) return {};
+  const api::Cluster cluster = cluster_to_migrate(key, resource);
+  if (!has_migration(cluster) && !has_import_objects(ports_.caches, key)) return {};
   if (!ports_.leads()) return {true, migration_retry};
-  const ApiResult<bool> cutover = advance(*cluster, resource, stop);
-  const std::string error = cutover ? "" : to_string(cutover.error());
+  const ApiResult<Duration> again = advance(cluster, resource, stop);
+  const std::string error = again ? "" : to_string(again.error());
   if (errors_.is_new(to_string(key), error)) {
     ports_.log.warn("takeover", error, {{"cluster", to_string(key)}});
   }
-  if (!cutover) return {true, migration_retry};
-  if (*cutover) return {false, cutover_poll};
-  return {false, cluster->takeover.phase == TakeoverPhase::copying ? job_recheck : Duration()};
+  return {!again, again.value_or(migration_retry)};
 }
 
 ApiResult<MigrationReconciler::ImportObjects> MigrationReconciler::find_import(
@@ -128,7 +135,7 @@ ApiResult<MigrationReconciler::ImportObjects> MigrationReconciler::find_import(
   if (!jobs) return tl::unexpected(jobs.error());
   const auto job = std::ranges::find_if(jobs->items, [&](const Json& each) {
     return text_field(each, {"metadata", "name"}) == name &&
-           (!has_controller(each) || is_controlled_by(each, cluster.uid));
+           (!has_controller(each) || (!cluster.uid.empty() && is_controlled_by(each, cluster.uid)));
   });
   auto pods = ports_.api.list(resources::pods, {cluster.space, "job-name=" + name, {}}, stop);
   if (!pods) return tl::unexpected(pods.error());
@@ -194,8 +201,9 @@ ApiResult<void> MigrationReconciler::mark_claims(const api::Cluster& cluster,
   return marked;
 }
 
-ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const Object& resource,
-                                             const std::stop_token& stop) {
+ApiResult<Duration> MigrationReconciler::advance(const api::Cluster& cluster,
+                                                 const Object& resource,
+                                                 const std::stop_token& stop) {
   // A failure must not keep the Job from being suspended, so it is returned last.
   const ApiResult<void> marked = mark_claims(cluster, stop);
   const ApiResult<plan::TakeoverClaims> claims = check_claims(cluster, stop);
@@ -227,8 +235,12 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
   }
   if (!taken) return tl::unexpected(taken.error());
   if (!marked) return tl::unexpected(marked.error());
-  return plan.record.phase == TakeoverPhase::switching || plan.step == TakeoverStep::close_target ||
-         !changed;
+  const TakeoverPhase phase = plan.record.phase;
+  const bool awaits_promotion = target == api::MigrationTarget::standby && !plan::is_final(phase);
+  if (awaits_promotion) return job_recheck;
+  if (phase == TakeoverPhase::switching || plan.step == TakeoverStep::close_target || !changed)
+    return cutover_poll;
+  return phase == TakeoverPhase::copying ? job_recheck : Duration();
 }
 
 TargetResult MigrationReconciler::read_target(const api::Cluster& cluster) {

@@ -4,7 +4,7 @@
 //
 // The key is an AspenCluster, separate from that cluster's own key because clients cannot write
 // during a cutover. A change of the cluster, its claims or its Job starts a reconcile, which reads
-// them past the caches. Only the cutover polls.
+// them past the caches. It polls only for what no such change reports.
 //
 // Owner and thread: see reconciler.h; one reconcile at a time.
 #pragma once
@@ -28,9 +28,9 @@ class MigrationReconciler {
   [[nodiscard]] ReconcileResult reconcile(const NamespacedName& key, const std::stop_token& stop);
 
  private:
-  // Takes one step, and returns whether the next one is due without a change in Kubernetes.
-  [[nodiscard]] ApiResult<bool> advance(const api::Cluster& cluster, const Object& resource,
-                                        const std::stop_token& stop);
+  // Takes one step, and returns when the next one is due without a change in Kubernetes; 0: never.
+  [[nodiscard]] ApiResult<Duration> advance(const api::Cluster& cluster, const Object& resource,
+                                            const std::stop_token& stop);
   // Reads the members' claims while the migration may run.
   [[nodiscard]] ApiResult<plan::TakeoverClaims> check_claims(const api::Cluster& cluster,
                                                              const std::stop_token& stop);
@@ -51,7 +51,7 @@ class MigrationReconciler {
                                         const ImportObjects& seen, const std::stop_token& stop);
   [[nodiscard]] ApiResult<void> delete_pods(const std::vector<Json>& pods,
                                             const std::stop_token& stop);
-  // `unknown` if  // `unknown` if the plan does not need it, or the cluster cannot answer yet.
+  // `unknown` if the plan does not need it, or the cluster cannot answer yet.
   [[nodiscard]] TargetResult read_target(const api::Cluster& cluster);
   // Takes the step if it is one for the members.
   [[nodiscard]] ChangeResult change_target(plan::TakeoverStep step, const api::Cluster& cluster);

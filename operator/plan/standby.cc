@@ -7,6 +7,7 @@
 #include "node/base/ids.h"
 #include "node/base/text.h"
 #include "operator/plan/backup_job.h"
+#include "operator/plan/takeover.h"
 
 namespace aspen::plan {
 namespace {
@@ -22,6 +23,11 @@ bool has_source(const api::Cluster& cluster) {
 bool is_new_standby(const api::Cluster& cluster, const api::RoleReport& report) {
   return has_source(cluster) && cluster.standby.role == ClusterRole::copying &&
          report.timeline == 1 && report.primary_id == report.cluster_id;
+}
+
+// By a migration from etcd. The spec counts too, because the status may have been lost.
+bool may_be_fenced(const api::Cluster& cluster) {
+  return cluster.takeover.read_only || (cluster.spec.etcd && !is_final(cluster.takeover.phase));
 }
 
 ClusterRole shown_role(const api::Cluster& cluster, const api::RoleReport& report) {
@@ -47,7 +53,7 @@ std::string standby_advice(const api::Cluster& cluster, const api::RoleReport& r
     return "spec.standby.promote.token is malformed: copy status.standby.demotionToken of the old "
            "primary";
   if (role == ClusterRole::primary) {
-    if (cluster.takeover.read_only && spec.demote == to_hex(report.timeline_id))
+    if (may_be_fenced(cluster) && spec.demote == to_hex(report.timeline_id))
       return "spec.standby.demote waits until the migration from etcd is finished or abandoned";
     const bool bootstrapped = (cluster.spec.restore || cluster.spec.etcd) && report.timeline == 1;
     return bootstrapped && spec.source ? "spec.bootstrap has made this cluster a primary: it "
@@ -108,7 +114,7 @@ std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
   const std::string present = to_hex(report.timeline_id);
   if (report.role == ClusterRole::primary) {
     // The promoted standby would inherit the migration's fence, and nobody would lift it.
-    if (cluster.takeover.read_only) return std::nullopt;
+    if (may_be_fenced(cluster)) return std::nullopt;
     // Members before 0.5.0 cannot be initialized as a standby.
     if (spec.demote != present && !is_new_standby(cluster, report)) return std::nullopt;
     return api::RoleChange{demote, report.timeline};

@@ -274,6 +274,17 @@ TEST_F(MigrationReconcilerTest, AnImportWithoutTheFenceEndsThoughTheResourceKnow
   EXPECT_FALSE(has_pod());
 }
 
+TEST_F(MigrationReconcilerTest, AnImportWithoutTheFenceEndsAlsoWithoutTheResource) {
+  ASSERT_NO_FATAL_FAILURE(begin_unfenced());
+  Json orphan = job();
+  orphan.at("metadata").erase("ownerReferences");
+  world_.kube.put(resources::jobs, orphan);
+  world_.kube.erase(resources::aspen_clusters, world_.key);
+  for (int i = 0; i < 2; ++i) reconcile();
+  EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
+  EXPECT_FALSE(has_pod());
+}
+
 TEST_F(MigrationReconcilerTest, APauseLeavesAFencedMigrationAsItIs) {
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
   world_.ask_for(1, {{"paused", true}});
@@ -299,6 +310,11 @@ TEST_F(MigrationReconcilerTest, ADemotedClusterIsOpenedOnceItIsPromoted) {
   EXPECT_TRUE(has(world_.cluster().takeover.message, "demoted"));
   world_.ask_for(1, Json::object());
   for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Copying");
+  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  status["etcd"]["phase"] = "Following";
+  set_status(status);
+  EXPECT_EQ(reconcile(), "Following");
+  EXPECT_GT(result_.again, Duration()) << "a promotion changes nothing in Kubernetes";
   world_.nodes.target = api::MigrationTarget::closed;
   EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_FALSE(closed());

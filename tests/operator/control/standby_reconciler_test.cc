@@ -64,6 +64,9 @@ TEST_F(StandbyReconcilerTest, ADemotionWaitsUntilAMigrationHasOpenedTheCluster) 
   migrate({{"phase", "Following"}, {"readOnly", true}});
   EXPECT_EQ(declare({{"demote", on(1)}}), Calls());
   EXPECT_TRUE(world_.cluster().standby.message.contains("migration"));
+  migrate(Json::object());
+  const Json migrates = {{"bootstrap", {{"etcd", {{"endpoints", {"etcd:2379"}}}}}}};
+  EXPECT_EQ(declare({{"demote", on(1)}}, migrates), Calls()) << "the status was lost";
   migrate({{"phase", "Switched"}});
   EXPECT_EQ(declare({{"demote", on(1)}}), Calls{"demote"});
 }
