@@ -90,7 +90,7 @@ bool is_alphanumeric(char c) {
   return std::isalnum(c, std::locale::classic());
 }
 
-// A word of base64 as long as a line of a block, unless it is a hex digest.
+// A word of base64 as long as a line of a block, unless it is a hex digest or part of a URL.
 bool has_base64(std::string_view text) {
   constexpr std::size_t word_bytes_min = 60;
   const auto is_digit = [](char c) { return is_alphanumeric(c) || c == '+' || c == '/'; };
@@ -98,9 +98,10 @@ bool has_base64(std::string_view text) {
       std::views::chunk_by(text, [&](char a, char b) { return is_digit(a) && is_digit(b); });
   for (const auto each : words) {
     const std::string_view word(each);
-    if (word.size() >= word_bytes_min &&
-        word.find_first_not_of("0123456789abcdefABCDEF") != word.npos)
-      return true;
+    if (word.size() < word_bytes_min) continue;
+    const std::string_view before(text.data(), word.data());
+    const bool in_url = before.substr(before.find_last_of(" \t\n\"',") + 1).contains("://");
+    if (!in_url && word.find_first_not_of("0123456789abcdefABCDEF") != word.npos) return true;
   }
   return false;
 }
@@ -119,13 +120,23 @@ std::string signature_of(const CrlPtr& list) {
 bool shows_other_list(std::string comments, const std::vector<CrlPtr>& lists) {
   if (has_base64(comments)) return true;
   std::erase_if(comments, std::not_fn(is_alphanumeric));
-  constexpr std::string_view heading = "RevokedCertificates";
+  constexpr std::string_view heading = "RevokedCertificatesSerialNumber";
   for (const auto part : std::views::split(comments, heading) | std::views::drop(1)) {
     const std::string_view rest(part);
     const auto is_shown = [rest](const CrlPtr& list) { return rest.contains(signature_of(list)); };
     if (std::ranges::none_of(lists, is_shown)) return true;
   }
   return false;
+}
+
+// Safety: a description precedes its block. Other text at the end is what is left of an appended
+// list that was cut short, or the error page of its download.
+bool ends_in_fragment(std::string_view text) {
+  const auto lines = split_at(text.substr(text.rfind(end_mark)), "\n");
+  return std::ranges::any_of(lines | std::views::drop(1), [](std::string_view line) {
+    const std::size_t first = line.find_first_not_of(" \t\r");
+    return first != line.npos && line[first] != '#';
+  });
 }
 
 bool is_certificate(std::string_view label) {
@@ -220,7 +231,8 @@ std::vector<CrlPtr> parse_crls(std::string_view content) {
     ::ERR_clear_error();
   }
   if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; }) ||
-      (content.contains(begin_mark) && shows_other_list(comments_of(content), lists)))
+      (content.contains(end_mark) &&
+       (ends_in_fragment(content) || shows_other_list(comments_of(content), lists))))
     lists.clear();
   return lists;
 }
