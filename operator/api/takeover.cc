@@ -45,10 +45,10 @@ TakeoverRecord decode_takeover_record(const Json& record) {
   for (const auto& [value, name] : takeover_phases) {
     if (phase == name) out.phase = value;
   }
+  out.message = text_of(record, "message");
   if (out.phase == TakeoverPhase::none) return out;
   ASPEN_ASSERT(!phase.empty());
   out.revision = number_of(record, "revision");
-  out.message = text_of(record, "message");
   out.read_only = flag_of(record, "readOnly");
   return out;
 }

@@ -63,7 +63,7 @@ bool imports_unfenced(const Json& pod) {
 }
 
 bool has_migration(const api::Cluster& cluster) {
-  return cluster.spec.etcd || cluster.takeover.phase != TakeoverPhase::none;
+  return cluster.spec.etcd || cluster.takeover != api::TakeoverRecord();
 }
 
 // A resource that is missing, invalid or being deleted counts as one without a migration, so that

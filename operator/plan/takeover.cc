@@ -67,9 +67,13 @@ bool awaits_fence(const api::Cluster& cluster, MigrationTarget target) {
          !(cluster.spec.standby && cluster.spec.standby->source);
 }
 
-bool copies_from_primary(const api::Cluster& cluster, MigrationTarget target) {
-  return target == MigrationTarget::standby ||
-         (target == MigrationTarget::awaiting && !awaits_fence(cluster, target));
+// Only a primary shows whether it is fenced, can be written to, or have its fence lifted.
+TakeoverPlan await_promotion(const api::Cluster& cluster) {
+  TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
+  plan.record.message =
+      "the cluster is demoted or a standby: a migration starts only in a new cluster, and one that "
+      "was under way continues when the cluster is promoted";
+  return plan;
 }
 
 // The status has no record of a migration. Safety: only a cluster without data begins one, and only
@@ -89,11 +93,10 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
   } else if (target == MigrationTarget::closed || awaits_fence(cluster, target)) {
     plan.record.phase = TakeoverPhase::copying;
     plan.record.read_only = true;
+  } else if (target != MigrationTarget::open) {
+    return await_promotion(cluster);
   } else if (succeeded) {
     plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
-  } else if (copies_from_primary(cluster, target)) {
-    plan.record = {TakeoverPhase::stopped, 0,
-                   "spec.bootstrap.etcd is ignored: the cluster is a standby"};
   } else {
     plan.record = {TakeoverPhase::stopped, 0,
                    "spec.bootstrap.etcd is ignored: the cluster already has data"};
@@ -145,13 +148,6 @@ TakeoverPlan follow(const api::Cluster& cluster, const std::optional<TakeoverJob
         " has not terminated: the import resumes when it does, or when its Node is deleted";
   }
   if (job->outdated || job->over) plan.step = TakeoverStep::remove_job;
-  return plan;
-}
-
-// Only a primary can be written to, or have its fence lifted.
-TakeoverPlan await_promotion(const api::Cluster& cluster) {
-  TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
-  plan.record.message = "the cluster was demoted: the migration waits until it is promoted";
   return plan;
 }
 

@@ -324,8 +324,26 @@ TEST_F(MigrationReconcilerTest, AStandbyIsNotWrittenOver) {
   world_.form(1);
   ask(wish);
   world_.nodes.target = api::MigrationTarget::standby;
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "");
+  EXPECT_TRUE(has(world_.cluster().takeover.message, "a standby"));
+  world_.ask_for(1, Json::object());
+  EXPECT_EQ(reconcile(), "");
+  EXPECT_EQ(world_.cluster().takeover.message, "");
+  ask(wish);
+  world_.nodes.target = api::MigrationTarget::open;
   EXPECT_EQ(reconcile(), "Stopped");
-  EXPECT_TRUE(has(world_.cluster().takeover.message, "is a standby"));
+  EXPECT_TRUE(job().is_null());
+}
+
+TEST_F(MigrationReconcilerTest, ADemotedClusterThatLostItsStatusResumesOnceItIsPromoted) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  world_.nodes.target = api::MigrationTarget::standby;
+  lose_status("/etcd");
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "");
+  EXPECT_GT(result_.again, Duration());
+  world_.nodes.target = api::MigrationTarget::closed;
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(closed());
 }
 
 TEST_F(MigrationReconcilerTest, AnOldVersionInTheStatusStopsNoFencedMigration) {
