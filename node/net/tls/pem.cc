@@ -90,7 +90,16 @@ bool is_alphanumeric(char c) {
   return std::isalnum(c, std::locale::classic());
 }
 
-// A word of base64 as long as a line of a block, unless it is a hex digest or part of a URL.
+// Unlike a hex digest or a path, base64 has letters of both cases.
+bool has_both_cases(std::string_view word) {
+  const auto has = [word](std::ctype_base::mask kind) {
+    const auto& classes = std::use_facet<std::ctype<char>>(std::locale::classic());
+    return std::ranges::any_of(word, [&](char c) { return classes.is(kind, c); });
+  };
+  return has(std::ctype_base::upper) && has(std::ctype_base::lower);
+}
+
+// A word of base64 as long as a line of a block, unless it is part of a URL.
 bool has_base64(std::string_view text) {
   constexpr std::size_t word_bytes_min = 60;
   const auto is_digit = [](char c) { return is_alphanumeric(c) || c == '+' || c == '/'; };
@@ -101,7 +110,7 @@ bool has_base64(std::string_view text) {
     if (word.size() < word_bytes_min) continue;
     const std::string_view before(text.data(), word.data());
     const bool in_url = before.substr(before.find_last_of(" \t\n\"',") + 1).contains("://");
-    if (!in_url && word.find_first_not_of("0123456789abcdefABCDEF") != word.npos) return true;
+    if (!in_url && has_both_cases(word)) return true;
   }
   return false;
 }
@@ -129,14 +138,21 @@ bool shows_other_list(std::string comments, const std::vector<CrlPtr>& lists) {
   return false;
 }
 
-// Safety: a description precedes its block. Other text at the end is what is left of an appended
-// list that was cut short, or the error page of its download.
-bool ends_in_fragment(std::string_view text) {
-  const auto lines = split_at(text.substr(text.rfind(end_mark)), "\n");
-  return std::ranges::any_of(lines | std::views::drop(1), [](std::string_view line) {
-    const std::size_t first = line.find_first_not_of(" \t\r");
-    return first != line.npos && line[first] != '#';
+// Whether a line's first visible character satisfies `wanted`.
+bool has_line(std::string_view text, bool (*wanted)(char)) {
+  return std::ranges::any_of(split_at(text, "\n"), [wanted](std::string_view line) {
+    const std::size_t first = line.find_first_not_of(" \t\r\xef\xbb\xbf");
+    return first != line.npos && wanted(line[first]);
   });
+}
+
+// Safety: a list that was cut short, or the error page of its download, is no comment. A
+// description precedes its block, and is never HTML, XML or JSON.
+bool has_failed_download(std::string_view text) {
+  const std::string_view last = text.substr(text.rfind(end_mark));
+  const std::string_view after = last.substr(std::min(last.find('\n'), last.size()));
+  return has_line(after, [](char c) { return c != '#'; }) ||
+         has_line(text, [](char c) { return c == '<' || c == '{'; });
 }
 
 bool is_certificate(std::string_view label) {
@@ -232,7 +248,7 @@ std::vector<CrlPtr> parse_crls(std::string_view content) {
   }
   if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; }) ||
       (content.contains(end_mark) &&
-       (ends_in_fragment(content) || shows_other_list(comments_of(content), lists))))
+       (has_failed_download(content) || shows_other_list(comments_of(content), lists))))
     lists.clear();
   return lists;
 }

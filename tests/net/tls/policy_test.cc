@@ -107,15 +107,20 @@ TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
   EXPECT_EQ(parse_crls("MIT office\n" + std::string(64, 'a') + "\n" + block).size(), 1U);
 }
 
-TEST_F(TlsPolicyTest, OnlyCommentsFollowTheLastList) {
+TEST_F(TlsPolicyTest, AFailedDownloadIsNoComment) {
   const std::string list = list_revoking(own.certificate, own.key);
   const std::string block = armoured("X509 CRL", list);
   for (const std::string& rest : {block.substr(0, 8), description_of(list).substr(0, 120),
                                   std::string("<html>404 Not Found</html>\n")})
     EXPECT_TRUE(parse_crls(block + rest).empty()) << rest;
+  for (const char* const page : {"<html>\r\n<h1>404</h1></html>\n", "{\"errors\": []}\n"}) {
+    EXPECT_TRUE(parse_crls(page + block).empty()) << page;
+    EXPECT_TRUE(parse_crls(std::string(block).append(page).append(block)).empty()) << page;
+  }
   for (const std::string& comment :
-       {std::string("# Revoked Certificates of our two CAs\r\n\r\n"),
-        "# https://pki.example.org/" + std::string(70, 'x') + "/ca.crl\n"})
+       {"# /etc/pki/" + std::string(70, 'x') + ".crl\n",
+        std::string("# Revoked Certificates of our two CAs\r\n\r\n"),
+        "# https://pki.example.org/CA" + std::string(70, 'x') + "/ca.crl\n"})
     EXPECT_EQ(parse_crls(std::string(comment).append(block).append(comment)).size(), 1U) << comment;
 }
 
