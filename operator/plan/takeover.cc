@@ -82,8 +82,14 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
                             const TakeoverClaims& claims, MigrationTarget target) {
   TakeoverPlan plan;
   ASPEN_ASSERT(cluster.takeover.phase == TakeoverPhase::none);
-  if (!cluster.spec.etcd) return plan;
-  const bool succeeded = job && !job->orphaned && job->state == TakeoverJob::State::succeeded;
+  const bool own = job && !job->orphaned;
+  if (!cluster.spec.etcd) {
+    // Its Job shows a migration that is still to be abandoned.
+    if (own && !job->over && !cluster.status.cluster_id.empty())
+      plan.record.phase = TakeoverPhase::copying;
+    return plan;
+  }
+  const bool succeeded = own && job->state == TakeoverJob::State::succeeded;
   if (!has_begun(cluster) && !claims.exist) {
     plan.record.phase = TakeoverPhase::pending;
   } else if (job && job->orphaned && !job->over) {

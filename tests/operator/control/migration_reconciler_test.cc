@@ -172,6 +172,16 @@ TEST_F(MigrationReconcilerTest, RemovingTheFieldOpensTheCluster) {
   EXPECT_FALSE(closed());
 }
 
+TEST_F(MigrationReconcilerTest, RemovingTheFieldOpensAClusterThatLostItsStatus) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  world_.ask_for(1, Json::object());
+  lose_status("/etcd");
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_FALSE(closed());
+}
+
 TEST_F(MigrationReconcilerTest, RemovingTheFieldRightAfterInitOpensTheCluster) {
   ask(wish);
   EXPECT_EQ(reconcile(), "Pending");
