@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/checksum.h"
+#include "node/base/ids.h"
 #include "operator/control/observe.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/network_policy.h"
@@ -187,7 +189,11 @@ void WorkloadWriter::design_pods(const std::optional<plan::PodDesign>& adopted) 
   if (plan::drops_design(facts_)) present = {};
   const Object crl = ports_.api.seen(resources::secrets, plan::crl_secret_name(cluster.name));
   const bool has_list = crl != nullptr && field(*crl, {"data", plan::crl_key}) != nullptr;
-  if (has_list) present.revocations = read_index({}, crl.get()).revoked_checksum();
+  if (has_list) {
+    present.revocations = read_index({}, crl.get()).revoked_checksum();
+    // Each list has a new signature.
+    present.list_version = to_hex(checksum64(text_field(*crl, {"data", plan::crl_key})));
+  }
   design_ = plan::design_pods(cluster, ports_.defaults, present);
   ports_.record = {cluster.uid, plan::to_text(design_)};
   if (cluster.status.is("Initialized")) remembered_ = std::move(remembered);

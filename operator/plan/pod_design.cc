@@ -29,6 +29,9 @@ bool skips_release(const PodDesign& written, const api::Spec& spec) {
          !release_between(api::text_of(written.asked, "version"), spec.version).empty();
 }
 
+// On the pods of revokes_by_restart(): the Present::list_version that they started with.
+constexpr const char* list_version_annotation = "aspen.io/revocation-list";
+
 // Members of 0.5.0 check the list only for new connections, and without authentication an open one
 // has every right.
 bool revokes_by_restart(const api::Cluster& cluster) {
@@ -41,8 +44,11 @@ bool admits_revoked_clients(const Json& pod, const api::Cluster& cluster, const 
   if (present.revocations.empty() || cluster.spec.tls != api::TlsMode::managed) return false;
   const std::string started_with =
       api::text_field(pod, {"metadata", "annotations", revocations_annotation});
+  const bool predates_list =
+      api::text_field(pod, {"metadata", "annotations", list_version_annotation}) !=
+      present.list_version;
   return !has_volume(pod.at("spec"), crl_volume) ||
-         (revokes_by_restart(cluster) && !started_with.starts_with(present.revocations)) ||
+         (revokes_by_restart(cluster) && predates_list) ||
          (turns_auth_off(cluster) && started_with != restart_mark(cluster, present.revocations));
 }
 
@@ -96,7 +102,9 @@ PodDesign next_design(api::Cluster cluster, const Defaults& defaults, PodDesign 
     design.pod["metadata"]["annotations"][former_transport_annotation] =
         running + "/" + std::to_string(cluster.generation);
   }
-  if ((turns_auth_off(cluster) || revokes_by_restart(cluster)) && !present.revocations.empty())
+  if (revokes_by_restart(cluster) && !present.revocations.empty())
+    design.pod["metadata"]["annotations"][list_version_annotation] = present.list_version;
+  if (turns_auth_off(cluster) && !present.revocations.empty())
     design.pod["metadata"]["annotations"][revocations_annotation] =
         restart_mark(cluster, present.revocations);
   return design;

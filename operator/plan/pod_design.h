@@ -27,6 +27,8 @@ struct Present {
   const PodDesign* remembered = nullptr;    // counts only where no StatefulSet records one
   std::string revocations{};                // the list's CertificateIndex::revoked_checksum()
   bool rolled = false;                      // all pods exist, and have the present template
+  // Differs each time the list is written, also if it returns to earlier entries.
+  std::string list_version{};
 };
 
 [[nodiscard]] PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,

@@ -78,13 +78,14 @@ def upgrade(world, released):
          lambda: world.uids().get("old-0") not in (None, pods["old-0"]))
     wait("it serves", lambda: put("old", copy_certificate(world, "next"), "/any").returncode == 0)
     check(put("old", copy, "/any").returncode != 0, "a member of 0.5.0 admits a deleted client")
-    copy = ["--timeout=1s", *copy_certificate(world, "next")]
-    pod = world.uids()["old-0"]
-    world.objects.delete("aspenclients", SPACE, "next")
-    wait("a restart ends the next deleted client's connections",
-         lambda: world.uids().get("old-0") not in (None, pod))
-    world.wait_ready("old", 1)
-    check(put("old", copy, "/any").returncode != 0, "the second deleted client is admitted")
+    for attempt in ("first", "second"):  # both times, the same certificate is revoked
+        world.objects.patch("aspenclients", SPACE, "next", {"spec": {"fullAccess": True}})
+        wait("it has access", lambda: put("old", copy_certificate(world, "next"), "/any")
+             .returncode == 0)
+        pod = world.uids()["old-0"]
+        world.objects.patch("aspenclients", SPACE, "next", {"spec": {"fullAccess": False}})
+        wait(f"the {attempt} revocation restarts the member, which ends open connections",
+             lambda: world.uids().get("old-0") not in (None, pod))
 
 
 def create(world):

@@ -104,17 +104,21 @@ TEST(PodDesignTest, EachRevocationRestartsOnlyMembersThatWouldKeepTheClientsConn
     cluster.status.version = cluster.spec.version;
     PodDesign design = draw_pods(cluster, released);
     int count = 0;
-    for (const char* const revocations : {"", "first", "first", "second", "second"}) {
+    // The entries and the version of the list. The last one revokes a certificate again.
+    const std::vector<std::pair<std::string, std::string>> lists = {
+        {"", "1"}, {"a", "2"}, {"a", "2"}, {"ab", "3"}, {"", "4"}, {"ab", "5"}, {"ab", "5"}};
+    for (const auto& [revocations, version] : lists) {
       const Json written = stateful_set(cluster, design);
       ++cluster.generation;
-      const PodDesign next = design_pods(cluster, released, {&written, nullptr, revocations});
+      const PodDesign next =
+          design_pods(cluster, released, {&written, nullptr, revocations, true, version});
       count += next.pod == design.pod ? 0 : 1;
       design = next;
     }
     return count;
   };
-  EXPECT_EQ(restarts({{"version", "0.5.0"}}), 2);
-  EXPECT_EQ(restarts({{"version", "0.5.0"}, {"image", "own/node:1"}}), 2);
+  EXPECT_EQ(restarts({{"version", "0.5.0"}}), 3);
+  EXPECT_EQ(restarts({{"version", "0.5.0"}, {"image", "own/node:1"}}), 3);
   EXPECT_EQ(restarts({{"version", "0.5.0"}, {"auth", {{"enabled", true}}}}), 0);
   EXPECT_EQ(restarts({{"version", "0.6.0"}}), 0);
 }
