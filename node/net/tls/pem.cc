@@ -138,21 +138,19 @@ bool shows_other_list(std::string comments, const std::vector<CrlPtr>& lists) {
   return false;
 }
 
-// Whether a line's first visible character satisfies `wanted`.
-bool has_line(std::string_view text, bool (*wanted)(char)) {
-  return std::ranges::any_of(split_at(text, "\n"), [wanted](std::string_view line) {
-    const std::size_t first = line.find_first_not_of(" \t\r\xef\xbb\xbf");
-    return first != line.npos && wanted(line[first]);
-  });
-}
-
 // Safety: a list that was cut short, or the error page of its download, is no comment. A
-// description precedes its block, and is never HTML, XML or JSON.
+// description precedes its block, and none of its lines begins like HTML, XML or JSON.
 bool has_failed_download(std::string_view text) {
-  const std::string_view last = text.substr(text.rfind(end_mark));
-  const std::string_view after = last.substr(std::min(last.find('\n'), last.size()));
-  return has_line(after, [](char c) { return c != '#'; }) ||
-         has_line(text, [](char c) { return c == '<' || c == '{'; });
+  const auto is_markup = [](std::string_view line) {
+    return line.starts_with('<') || line.starts_with('{');
+  };
+  const auto is_comment = [](std::string_view line) {
+    const std::size_t first = line.find_first_not_of(" \t\r");
+    return first == line.npos || line[first] == '#';
+  };
+  const auto last_lines = split_at(text.substr(text.rfind(end_mark)), "\n");
+  return std::ranges::any_of(split_at(text, "\n"), is_markup) ||
+         !std::ranges::all_of(last_lines | std::views::drop(1), is_comment);
 }
 
 bool is_certificate(std::string_view label) {
