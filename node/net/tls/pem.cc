@@ -108,7 +108,7 @@ bool has_base64(std::string_view text) {
   for (const auto each : words) {
     const std::string_view word(each);
     if (word.size() < word_bytes_min) continue;
-    const std::string_view before(text.data(), word.data());
+    const std::string_view before(text.begin(), each.begin());
     const bool in_url = before.substr(before.find_last_of(" \t\n\"',") + 1).contains("://");
     if (!in_url && has_both_cases(word)) return true;
   }
