@@ -85,8 +85,7 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
   const bool own = job && !job->orphaned;
   if (!cluster.spec.etcd) {
     // Its Job shows a migration that is still to be abandoned.
-    if (own && !job->over && !cluster.status.cluster_id.empty())
-      plan.record.phase = TakeoverPhase::copying;
+    if (own && !cluster.status.cluster_id.empty()) plan.record.phase = TakeoverPhase::copying;
     return plan;
   }
   const bool succeeded = own && job->state == TakeoverJob::State::succeeded;

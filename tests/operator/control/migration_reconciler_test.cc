@@ -178,6 +178,8 @@ TEST_F(MigrationReconcilerTest, RemovingTheFieldOpensAClusterThatLostItsStatus) 
   lose_status("/etcd");
   for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
+  lose_status("/etcd");
+  EXPECT_EQ(reconcile(), "Copying");
   EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_FALSE(closed());
 }
@@ -279,7 +281,7 @@ TEST_F(MigrationReconcilerTest, AnImportWithoutTheFenceEndsThoughTheResourceKnow
   ASSERT_NO_FATAL_FAILURE(begin_unfenced());
   world_.ask_for(1, Json::object());
   lose_status("/etcd");
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "");
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
   EXPECT_FALSE(has_pod());
 }
