@@ -181,8 +181,7 @@ Checked<AcceptedCertificates> FileCertificates::accept(const Certificates& read)
     return fault(Code::invalid_argument, flag_of(options_.use, "crl") + " " + options_.crl_file,
                  "expected certificate revocation lists, all in PEM or all in DER: a list is "
                  "truncated, lacks its BEGIN and END lines or is only described as text (delete "
-                 "an outdated description), a comment has 60 base64 characters in a row or is an "
-                 "error page, text after the last list does not begin with #, or the file is not "
+                 "an outdated description), other text does not begin with #, or the file is not "
                  "UTF-8 or has indented or joined lines");
   }
   auto accepted = (tolerates_ ? check_loadable : check)(read, options_.paths, options_.use,

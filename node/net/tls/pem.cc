@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <functional>
 #include <locale>
+#include <optional>
 #include <ranges>
 #include <span>
 #include <utility>
@@ -74,45 +75,39 @@ Result<std::vector<Block>> blocks_of(std::string_view content) {
   return blocks;
 }
 
-// The lines of a PEM file that belong to no block.
-std::string comments_of(std::string_view text) {
-  std::string comments;
-  bool in_block = false;
-  for (const std::string_view line : split_at(text, "\n")) {
-    in_block = in_block || line.contains(begin_mark);
-    if (!in_block) comments.append(line).push_back('\n');
-    in_block = in_block && !line.contains(end_mark);
-  }
-  return comments;
-}
-
 bool is_alphanumeric(char c) {
   return std::isalnum(c, std::locale::classic());
 }
 
-// Unlike a hex digest or a path, base64 has letters of both cases.
-bool has_both_cases(std::string_view word) {
-  const auto has = [word](std::ctype_base::mask kind) {
-    const auto& classes = std::use_facet<std::ctype<char>>(std::locale::classic());
-    return std::ranges::any_of(word, [&](char c) { return classes.is(kind, c); });
-  };
-  return has(std::ctype_base::upper) && has(std::ctype_base::lower);
+bool is_comment(std::string_view line) {
+  line.remove_prefix(std::min(line.find_first_not_of(" \t\r\xef\xbb\xbf"), line.size()));
+  return line.empty() || line.starts_with('#') || line.starts_with("subject=") ||
+         line.starts_with("issuer=");
 }
 
-// A word of base64 as long as a line of a block, unless it is part of a URL.
-bool has_base64(std::string_view text) {
-  constexpr std::size_t word_bytes_min = 60;
-  const auto is_digit = [](char c) { return is_alphanumeric(c) || c == '+' || c == '/'; };
-  auto words =
-      std::views::chunk_by(text, [&](char a, char b) { return is_digit(a) && is_digit(b); });
-  for (const auto each : words) {
-    const std::string_view word(each);
-    if (word.size() < word_bytes_min) continue;
-    const std::string_view before(text.begin(), each.begin());
-    const bool in_url = before.substr(before.find_last_of(" \t\n\"',") + 1).contains("://");
-    if (!in_url && has_both_cases(word)) return true;
+// The lines of a PEM file that belong to no block. Null unless all are comments, or what
+// `openssl -text` prints before a block.
+// Safety: other text may stand where a list was to be, as the error page of its download does.
+std::optional<std::string> notes_of(std::string_view text) {
+  std::string notes;
+  bool in_block = false;
+  bool in_description = false;
+  for (const std::string_view line : split_at(text, "\n")) {
+    in_block = in_block || line.contains(begin_mark);
+    const bool is_heading =
+        line.contains("Certificate Revocation List (CRL):") || line.starts_with("Certificate:");
+    if (in_block) {
+      in_description = false;
+      in_block = !line.contains(end_mark);
+      continue;
+    }
+    if (!is_comment(line)) {
+      in_description = in_description || is_heading;
+      if (!in_description) return std::nullopt;
+    }
+    notes.append(line).push_back('\n');
   }
-  return false;
+  return in_description ? std::nullopt : std::optional(std::move(notes));
 }
 
 std::string signature_of(const CrlPtr& list) {
@@ -122,35 +117,18 @@ std::string signature_of(const CrlPtr& list) {
                               static_cast<std::size_t>(::ASN1_STRING_length(signature))));
 }
 
-// Safety: a comment may show no list that the file lacks, or the member would admit certificates
-// that the file shows as revoked. It shows one encoded, as in a Kubernetes Secret, or described by
-// `openssl crl -text`, where the signature follows the entries. Only letters and digits count, so
-// that labels, quotes and indentation change nothing.
-bool shows_other_list(std::string comments, const std::vector<CrlPtr>& lists) {
-  if (has_base64(comments)) return true;
-  std::erase_if(comments, std::not_fn(is_alphanumeric));
+// Safety: the notes may describe no list that the file lacks, or the member would admit
+// certificates that the file shows as revoked. `openssl crl -text` prints the signature after the
+// entries. Only letters and digits count, so that quotes and indentation change nothing.
+bool shows_other_list(std::string notes, const std::vector<CrlPtr>& lists) {
+  std::erase_if(notes, std::not_fn(is_alphanumeric));
   constexpr std::string_view heading = "RevokedCertificatesSerialNumber";
-  for (const auto part : std::views::split(comments, heading) | std::views::drop(1)) {
+  for (const auto part : std::views::split(notes, heading) | std::views::drop(1)) {
     const std::string_view rest(part);
     const auto is_shown = [rest](const CrlPtr& list) { return rest.contains(signature_of(list)); };
     if (std::ranges::none_of(lists, is_shown)) return true;
   }
   return false;
-}
-
-// Safety: a list that was cut short, or the error page of its download, is no comment. A
-// description precedes its block, and none of its lines begins like HTML, XML or JSON.
-bool has_failed_download(std::string_view text) {
-  const auto is_markup = [](std::string_view line) {
-    return line.starts_with('<') || line.starts_with('{');
-  };
-  const auto is_comment = [](std::string_view line) {
-    const std::size_t first = line.find_first_not_of(" \t\r");
-    return first == line.npos || line[first] == '#';
-  };
-  const auto last_lines = split_at(text.substr(text.rfind(end_mark)), "\n");
-  return std::ranges::any_of(split_at(text, "\n"), is_markup) ||
-         !std::ranges::all_of(last_lines | std::views::drop(1), is_comment);
 }
 
 bool is_certificate(std::string_view label) {
@@ -244,10 +222,9 @@ std::vector<CrlPtr> parse_crls(std::string_view content) {
              !std::all_of(rest, end, [](unsigned char c) { return c == '\r' || c == '\n'; }));
     ::ERR_clear_error();
   }
-  if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; }) ||
-      (content.contains(end_mark) &&
-       (has_failed_download(content) || shows_other_list(comments_of(content), lists))))
-    lists.clear();
+  if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; })) return {};
+  const std::optional<std::string> notes = content.contains(begin_mark) ? notes_of(content) : "";
+  if (!notes || shows_other_list(*notes, lists)) return {};
   return lists;
 }
 

@@ -104,23 +104,25 @@ TEST_F(TlsPolicyTest, AFileOfRevocationListsIsReadWholeOrRefused) {
     EXPECT_TRUE(parse_crls(block + bare).empty()) << bare;
     EXPECT_TRUE(parse_crls(bare + block).empty()) << bare;
   }
-  EXPECT_EQ(parse_crls("MIT office\n" + std::string(64, 'a') + "\n" + block).size(), 1U);
 }
 
 TEST_F(TlsPolicyTest, AFailedDownloadIsNoComment) {
   const std::string list = list_revoking(own.certificate, own.key);
   const std::string block = armoured("X509 CRL", list);
-  for (const std::string& rest : {block.substr(0, 8), description_of(list).substr(0, 120),
-                                  std::string("<html>404 Not Found</html>\n")})
-    EXPECT_TRUE(parse_crls(block + rest).empty()) << rest;
-  for (const char* const page : {"<html>\r\n<h1>404</h1></html>\n", "{\"errors\": []}\n"}) {
-    EXPECT_TRUE(parse_crls(page + block).empty()) << page;
-    EXPECT_TRUE(parse_crls(std::string(block).append(page).append(block)).empty()) << page;
+  const std::string described = description_of(list) + block;
+  EXPECT_TRUE(parse_crls(block + block.substr(0, 8)).empty());
+  EXPECT_TRUE(parse_crls(block + described.substr(0, 120)).empty());
+  for (const char* const page : {"<html>\r\n<h1>404</h1></html>\n", "\xef\xbb\xbf<html/>\n",
+                                 "  <html/>\n", "[{\"error\": 1}]\n", "404 page not found\n"}) {
+    for (const std::string& good : {block, described}) {
+      EXPECT_TRUE(parse_crls(page + good).empty()) << page;
+      EXPECT_TRUE(parse_crls(good + page).empty()) << page;
+      EXPECT_TRUE(parse_crls(std::string(good).append(page).append(good)).empty()) << page;
+    }
   }
   for (const std::string& comment :
-       {"# /etc/pki/" + std::string(70, 'x') + ".crl\n",
-        std::string("# Revoked Certificates of our two CAs\r\n\r\n"),
-        "# https://pki.example.org/CA" + std::string(70, 'x') + "/ca.crl\n"})
+       {std::string("\xef\xbb\xbf# Revoked Certificates of our two CAs\r\n\r\n"),
+        std::string("issuer=CN = own\n"), "# /etc/pki/CA" + std::string(70, 'x') + ".crl\n"})
     EXPECT_EQ(parse_crls(std::string(comment).append(block).append(comment)).size(), 1U) << comment;
 }
 
@@ -135,7 +137,7 @@ TEST_F(TlsPolicyTest, ADescribedListMustBeInTheFile) {
   const std::string text = description_of(second);
   std::string quoted = "# " + text;
   replace_all(quoted, "\n", "\n# ");
-  for (const std::string& edited : {"CA two: " + text, text.substr(text.find('\n')), quoted}) {
+  for (const std::string& edited : {"CA two: " + text, quoted}) {
     EXPECT_TRUE(parse_crls(described + edited).empty()) << edited;
     EXPECT_EQ(parse_crls(described + edited + "\n" + armoured("X509 CRL", second)).size(), 2U);
   }
