@@ -5,10 +5,6 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
-#include <functional>
-#include <locale>
-#include <optional>
-#include <ranges>
 #include <span>
 #include <utility>
 
@@ -22,6 +18,7 @@ namespace {
 
 constexpr std::string_view begin_mark = "-----BEGIN ";
 constexpr std::string_view end_mark = "-----END ";
+constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
 constexpr std::size_t label_bytes_max = 64;  // in a message
 
 // One object of a file. DER has no label.
@@ -49,7 +46,7 @@ Result<std::vector<Block>> blocks_of(std::string_view content) {
   if (!decoded) return tl::unexpected(decoded.error());
   Block whole{"", false, *std::move(decoded)};
   std::string& text = whole.der;
-  replace_all(text, "\xef\xbb\xbf", "");  // of concatenated files
+  replace_all(text, byte_order_mark, "");  // of concatenated files
   const BioPtr bio(::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
   std::vector<Block> blocks;
   const std::size_t marked = std::max(occurrences(text, begin_mark), occurrences(text, end_mark));
@@ -75,60 +72,42 @@ Result<std::vector<Block>> blocks_of(std::string_view content) {
   return blocks;
 }
 
-bool is_alphanumeric(char c) {
-  return std::isalnum(c, std::locale::classic());
-}
-
 bool is_comment(std::string_view line) {
-  line.remove_prefix(std::min(line.find_first_not_of(" \t\r\xef\xbb\xbf"), line.size()));
+  line.remove_prefix(std::min(line.find_first_not_of(" \t\r"), line.size()));
   return line.empty() || line.starts_with('#') || line.starts_with("subject=") ||
          line.starts_with("issuer=");
 }
 
-// The lines of a PEM file that belong to no block. Null unless all are comments, or what
-// `openssl -text` prints before a block.
-// Safety: other text may stand where a list was to be, as the error page of its download does.
-std::optional<std::string> notes_of(std::string_view text) {
-  std::string notes;
+// Whether this is what `openssl -text` prints for that block and no other: it has one heading, and
+// ends with the signature, as the block does.
+bool describes(std::string text, const Block& block) {
+  constexpr std::string_view list_heading = "Certificate Revocation List (CRL):";
+  constexpr std::size_t tail_bytes = 16;
+  const std::string_view heading = block.label == PEM_STRING_X509 ? "Certificate:" : list_heading;
+  if (!text.starts_with(heading) || text.find(list_heading, 1) != text.npos) return false;
+  std::erase_if(text, [](char c) { return c == ':' || c == ' ' || c == '\t' || c == '\r'; });
+  const std::span der(reinterpret_cast<const unsigned char*>(block.der.data()), block.der.size());
+  return text.ends_with(hex_digits(der.last(std::min(tail_bytes, der.size()))));
+}
+
+// Whether a PEM file has text that is no comment, and no description of the block after it.
+// Safety: such text may stand where a list was to be, as the error page of its download does.
+bool has_stray_text(std::string text, std::span<const Block> blocks) {
+  replace_all(text, byte_order_mark, "");
+  std::string description;
   bool in_block = false;
-  bool in_description = false;
   for (const std::string_view line : split_at(text, "\n")) {
-    in_block = in_block || line.contains(begin_mark);
-    const bool is_heading =
-        line.contains("Certificate Revocation List (CRL):") || line.starts_with("Certificate:");
-    if (in_block) {
-      in_description = false;
-      in_block = !line.contains(end_mark);
-      continue;
+    if (line.contains(begin_mark)) {
+      ASPEN_ASSERT(!blocks.empty());
+      if (!description.empty() && !describes(std::exchange(description, {}), blocks.front()))
+        return true;
+      blocks = blocks.subspan(1);
+      in_block = true;
     }
-    if (!is_comment(line)) {
-      in_description = in_description || is_heading;
-      if (!in_description) return std::nullopt;
-    }
-    notes.append(line).push_back('\n');
+    if (!in_block && !is_comment(line)) description += line;
+    in_block = in_block && !line.contains(end_mark);
   }
-  return in_description ? std::nullopt : std::optional(std::move(notes));
-}
-
-std::string signature_of(const CrlPtr& list) {
-  const ASN1_BIT_STRING* signature = nullptr;
-  ::X509_CRL_get0_signature(list.get(), &signature, nullptr);
-  return hex_digits(std::span(::ASN1_STRING_get0_data(signature),
-                              static_cast<std::size_t>(::ASN1_STRING_length(signature))));
-}
-
-// Safety: the notes may describe no list that the file lacks, or the member would admit
-// certificates that the file shows as revoked. `openssl crl -text` prints the signature after the
-// entries. Only letters and digits count, so that quotes and indentation change nothing.
-bool shows_other_list(std::string notes, const std::vector<CrlPtr>& lists) {
-  std::erase_if(notes, std::not_fn(is_alphanumeric));
-  constexpr std::string_view heading = "RevokedCertificatesSerialNumber";
-  for (const auto part : std::views::split(notes, heading) | std::views::drop(1)) {
-    const std::string_view rest(part);
-    const auto is_shown = [rest](const CrlPtr& list) { return rest.contains(signature_of(list)); };
-    if (std::ranges::none_of(lists, is_shown)) return true;
-  }
-  return false;
+  return !description.empty();
 }
 
 bool is_certificate(std::string_view label) {
@@ -210,7 +189,10 @@ KeyPtr parse_key(std::string_view content) {
 
 std::vector<CrlPtr> parse_crls(std::string_view content) {
   std::vector<CrlPtr> lists;
-  for (const Block& block : blocks_of(content).value_or(std::vector<Block>())) {
+  const Result<std::vector<Block>> blocks = blocks_of(content);
+  if (!blocks || (content.contains(begin_mark) && has_stray_text(std::string(content), *blocks)))
+    return {};
+  for (const Block& block : *blocks) {
     if (block.label == PEM_STRING_X509 && decode_der<CertificatePtr, &::d2i_X509>(block.der))
       continue;
     // A DER file may hold several. An editor may have added a line break.
@@ -223,8 +205,6 @@ std::vector<CrlPtr> parse_crls(std::string_view content) {
     ::ERR_clear_error();
   }
   if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; })) return {};
-  const std::optional<std::string> notes = content.contains(begin_mark) ? notes_of(content) : "";
-  if (!notes || shows_other_list(*notes, lists)) return {};
   return lists;
 }
 

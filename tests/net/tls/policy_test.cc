@@ -112,8 +112,9 @@ TEST_F(TlsPolicyTest, AFailedDownloadIsNoComment) {
   const std::string described = description_of(list) + block;
   EXPECT_TRUE(parse_crls(block + block.substr(0, 8)).empty());
   EXPECT_TRUE(parse_crls(block + described.substr(0, 120)).empty());
-  for (const char* const page : {"<html>\r\n<h1>404</h1></html>\n", "\xef\xbb\xbf<html/>\n",
-                                 "  <html/>\n", "[{\"error\": 1}]\n", "404 page not found\n"}) {
+  for (const char* const page :
+       {"<html>\r\n<h1>404</h1></html>\n", "\xef\xbb\xbf<html/>\n", "  <html/>\n",
+        "[{\"error\": 1}]\n", "404 page not found\n", "404: Not Found", "{}"}) {
     for (const std::string& good : {block, described}) {
       EXPECT_TRUE(parse_crls(page + good).empty()) << page;
       EXPECT_TRUE(parse_crls(good + page).empty()) << page;
@@ -135,12 +136,17 @@ TEST_F(TlsPolicyTest, ADescribedListMustBeInTheFile) {
             2U);
   EXPECT_TRUE(parse_crls(described + description_of(second)).empty());
   const std::string text = description_of(second);
-  std::string quoted = "# " + text;
-  replace_all(quoted, "\n", "\n# ");
-  for (const std::string& edited : {"CA two: " + text, quoted}) {
-    EXPECT_TRUE(parse_crls(described + edited).empty()) << edited;
-    EXPECT_EQ(parse_crls(described + edited + "\n" + armoured("X509 CRL", second)).size(), 2U);
+  for (std::size_t size = 1; size <= text.size(); ++size) {
+    const std::string cut = text.substr(0, size);
+    EXPECT_TRUE(parse_crls(cut + described).empty()) << size;
+    EXPECT_TRUE(parse_crls(cut + "\n" + armoured("X509 CRL", first)).empty()) << size;
   }
+  EXPECT_TRUE(parse_crls(text + "<html/>\n" + armoured("X509 CRL", second)).empty());
+  const BioPtr certificate(::BIO_new(::BIO_s_mem()));
+  ::X509_print(certificate.get(), parse_chain(own.certificate).at(0).get());
+  std::string saved = "\xef\xbb\xbf" + text_of(certificate.get()) + own.certificate + described;
+  replace_all(saved, "\n", "\r\n");
+  EXPECT_EQ(parse_crls(saved).size(), 1U);
   const std::string same_serial = list_revoking(own.certificate, other.key);
   EXPECT_TRUE(parse_crls(described + description_of(same_serial)).empty());
   std::string mismatched = description_of(second) + armoured("X509 CRL", first);
