@@ -74,17 +74,15 @@ Result<std::vector<Block>> blocks_of(std::string_view content) {
 
 bool is_comment(std::string_view line) {
   line.remove_prefix(std::min(line.find_first_not_of(" \t\r"), line.size()));
-  return line.empty() || line.starts_with('#') || line.starts_with("subject=") ||
-         line.starts_with("issuer=");
+  return line.empty() || line.starts_with('#');
 }
 
-// Whether this is what `openssl -text` prints for that block and no other: it has one heading, and
-// ends with the signature, as the block does.
+// Whether this is what `openssl crl -text` prints for that block and no other: it has one heading,
+// and ends with the signature, as the block does.
 bool describes(std::string text, const Block& block) {
-  constexpr std::string_view list_heading = "Certificate Revocation List (CRL):";
+  constexpr std::string_view heading = "Certificate Revocation List (CRL):";
   constexpr std::size_t tail_bytes = 16;
-  const std::string_view heading = block.label == PEM_STRING_X509 ? "Certificate:" : list_heading;
-  if (!text.starts_with(heading) || text.find(list_heading, 1) != text.npos) return false;
+  if (text.rfind(heading) != 0) return false;
   std::erase_if(text, [](char c) { return c == ':' || c == ' ' || c == '\t' || c == '\r'; });
   const std::span der(reinterpret_cast<const unsigned char*>(block.der.data()), block.der.size());
   return text.ends_with(hex_digits(der.last(std::min(tail_bytes, der.size()))));
@@ -105,7 +103,9 @@ bool has_stray_text(std::string text, std::span<const Block> blocks) {
       in_block = true;
     }
     if (!in_block && !is_comment(line)) description += line;
-    in_block = in_block && !line.contains(end_mark);
+    if (!line.contains(end_mark)) continue;
+    if (!is_comment(line.substr(line.rfind('-') + 1))) return true;
+    in_block = false;
   }
   return !description.empty();
 }

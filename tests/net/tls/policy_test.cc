@@ -111,10 +111,11 @@ TEST_F(TlsPolicyTest, AFailedDownloadIsNoComment) {
   const std::string block = armoured("X509 CRL", list);
   const std::string described = description_of(list) + block;
   EXPECT_TRUE(parse_crls(block + block.substr(0, 8)).empty());
+  EXPECT_TRUE(parse_crls(block.substr(0, block.size() - 1) + "エラー\n").empty());
   EXPECT_TRUE(parse_crls(block + described.substr(0, 120)).empty());
-  for (const char* const page :
-       {"<html>\r\n<h1>404</h1></html>\n", "\xef\xbb\xbf<html/>\n", "  <html/>\n",
-        "[{\"error\": 1}]\n", "404 page not found\n", "404: Not Found", "{}"}) {
+  for (const char* const page : {"<html>\r\n<h1>404</h1></html>\n", "\xef\xbb\xbf<html/>\n",
+                                 "  <html/>\n", "[{\"error\": 1}]\n", "404 page not found\n",
+                                 "404: Not Found", "{}", "issuer=CN = own\n", "Certificate:\n"}) {
     for (const std::string& good : {block, described}) {
       EXPECT_TRUE(parse_crls(page + good).empty()) << page;
       EXPECT_TRUE(parse_crls(good + page).empty()) << page;
@@ -123,7 +124,7 @@ TEST_F(TlsPolicyTest, AFailedDownloadIsNoComment) {
   }
   for (const std::string& comment :
        {std::string("\xef\xbb\xbf# Revoked Certificates of our two CAs\r\n\r\n"),
-        std::string("issuer=CN = own\n"), "# /etc/pki/CA" + std::string(70, 'x') + ".crl\n"})
+        "# /etc/pki/CA" + std::string(70, 'x') + ".crl\n"})
     EXPECT_EQ(parse_crls(std::string(comment).append(block).append(comment)).size(), 1U) << comment;
 }
 
@@ -142,9 +143,7 @@ TEST_F(TlsPolicyTest, ADescribedListMustBeInTheFile) {
     EXPECT_TRUE(parse_crls(cut + "\n" + armoured("X509 CRL", first)).empty()) << size;
   }
   EXPECT_TRUE(parse_crls(text + "<html/>\n" + armoured("X509 CRL", second)).empty());
-  const BioPtr certificate(::BIO_new(::BIO_s_mem()));
-  ::X509_print(certificate.get(), parse_chain(own.certificate).at(0).get());
-  std::string saved = "\xef\xbb\xbf" + text_of(certificate.get()) + own.certificate + described;
+  std::string saved = "\xef\xbb\xbf" + own.certificate + described;
   replace_all(saved, "\n", "\r\n");
   EXPECT_EQ(parse_crls(saved).size(), 1U);
   const std::string same_serial = list_revoking(own.certificate, other.key);
