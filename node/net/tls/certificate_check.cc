@@ -209,7 +209,7 @@ Checked<std::string> read_certificate_file(const std::string& name, const std::s
   if (!content) {
     const bool too_long = content.error().detail == limits::certificate_file_bytes_max;
     return fault(content.error().code, where,
-                 too_long ? "the file is larger than 256 KiB: expected PEM" : content.error().what);
+                 too_long ? "the file is larger than 256 KiB" : content.error().what);
   }
   if (content->empty()) return fault(Code::invalid_argument, where, "the file is empty");
   return std::move(*content);

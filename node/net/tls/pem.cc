@@ -77,6 +77,13 @@ bool is_comment(std::string_view line) {
   return line.empty() || line.starts_with('#');
 }
 
+// OpenSSL also takes a mark that shares its line with some other texts.
+bool is_lone_mark(std::string_view line) {
+  line = line.substr(0, line.find_last_not_of(" \t\r") + 1);
+  return (line.starts_with(begin_mark) || line.starts_with(end_mark)) && line.ends_with("-----") &&
+         occurrences(line, begin_mark) + occurrences(line, end_mark) == 1;
+}
+
 // Whether this is what `openssl crl -text` prints for that block and no other: it has one heading,
 // and ends with the signature, as the block does.
 bool describes(std::string text, const Block& block) {
@@ -95,7 +102,8 @@ bool has_stray_text(std::string text, std::span<const Block> blocks) {
   std::string description;
   bool in_block = false;
   for (const std::string_view line : split_at(text, "\n")) {
-    if (line.contains(begin_mark)) {
+    if ((line.contains(begin_mark) || line.contains(end_mark)) && !is_lone_mark(line)) return true;
+    if (line.starts_with(begin_mark)) {
       ASPEN_ASSERT(!blocks.empty());
       if (!description.empty() && !describes(std::exchange(description, {}), blocks.front()))
         return true;
@@ -103,9 +111,7 @@ bool has_stray_text(std::string text, std::span<const Block> blocks) {
       in_block = true;
     }
     if (!in_block && !is_comment(line)) description += line;
-    if (!line.contains(end_mark)) continue;
-    if (!is_comment(line.substr(line.rfind('-') + 1))) return true;
-    in_block = false;
+    in_block = in_block && !line.starts_with(end_mark);
   }
   return !description.empty();
 }

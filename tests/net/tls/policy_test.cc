@@ -111,6 +111,11 @@ TEST_F(TlsPolicyTest, AFailedDownloadIsNoComment) {
   const std::string block = armoured("X509 CRL", list);
   const std::string described = description_of(list) + block;
   EXPECT_TRUE(parse_crls(block + block.substr(0, 8)).empty());
+  for (std::size_t size = 1; size < 600; ++size) {
+    const std::string page(size, 'x');
+    EXPECT_TRUE(parse_crls(page + block).empty()) << size;
+    EXPECT_TRUE(parse_crls(block.substr(0, block.size() - 1) + page).empty()) << size;
+  }
   EXPECT_TRUE(parse_crls(block.substr(0, block.size() - 1) + "エラー\n").empty());
   EXPECT_TRUE(parse_crls(block + described.substr(0, 120)).empty());
   for (const char* const page : {"<html>\r\n<h1>404</h1></html>\n", "\xef\xbb\xbf<html/>\n",
