@@ -1,7 +1,6 @@
 #include "node/api/security/bcrypt_hasher.h"
 
 #include <crypt.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -121,7 +120,9 @@ std::optional<BcryptHasher::Job> BcryptHasher::take_next() {
 
 void BcryptHasher::work() {
   name_this_thread("passwords");
-  static_cast<void>(::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), 10));
+  // Only a little: a client waits for each hash, also on a machine that is busy.
+  constexpr int nice_steps = 5;
+  [[maybe_unused]] const int lowered = ::nice(nice_steps);  // on Linux, of this thread alone
   std::unique_lock lock(mutex_);
   while (!stopping_) {
     const Instant now = clock_.now();
