@@ -61,3 +61,9 @@ target_link_libraries(aspen_stubs PUBLIC aspen_proto gRPC::grpc++)
 target_link_libraries(aspen_test_stubs PUBLIC aspen_stubs)
 target_compile_options(aspen_stubs PRIVATE -O0 -g0)
 target_compile_options(aspen_test_stubs PRIVATE -O0 -g0)
+
+add_library(aspen_openssl_lifetime OBJECT openssl_lifetime.cc)
+target_compile_options(aspen_openssl_lifetime PRIVATE ${ASPEN_WARNINGS})
+target_link_libraries(aspen_openssl_lifetime PUBLIC OpenSSL::Crypto)
+target_link_libraries(aspen_stubs INTERFACE aspen_openssl_lifetime
+                                            $<TARGET_OBJECTS:aspen_openssl_lifetime>)
