@@ -1,6 +1,6 @@
 #include "node/observability/usage_scanner.h"
 
-#include <unistd.h>
+#include "node/port/thread_priority.h"
 
 namespace aspen::observability {
 
@@ -12,9 +12,7 @@ void UsageScanner::start(v1::KeyUsageRequest request, KeyUsageCount::Filter filt
 
 void UsageScanner::schedule(std::shared_ptr<KeyUsageCount> count, OnStep on_step) {
   thread_.run([this, count = std::move(count), on_step = std::move(on_step)] {
-    // On Linux the nice value belongs to the thread.
-    static thread_local const int lowered = ::nice(10);
-    static_cast<void>(lowered);
+    lower_priority_of_this_thread(10);
     const Result<void> stepped = count->step();
     const bool wanted = on_step(stepped.map([&count] { return &count->result(); }));
     if (wanted && stepped && !count->result().done()) schedule(count, on_step);

@@ -1,7 +1,6 @@
 #include "node/api/security/bcrypt_hasher.h"
 
 #include <crypt.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -14,6 +13,7 @@
 #include "node/base/bytes.h"
 #include "node/base/limits.h"
 #include "node/port/thread_name.h"
+#include "node/port/thread_priority.h"
 
 namespace aspen::security {
 namespace {
@@ -121,8 +121,7 @@ std::optional<BcryptHasher::Job> BcryptHasher::take_next() {
 void BcryptHasher::work() {
   name_this_thread("passwords");
   // Only a little: a client waits for each hash, also on a machine that is busy.
-  constexpr int nice_steps = 5;
-  [[maybe_unused]] const int lowered = ::nice(nice_steps);  // on Linux, of this thread alone
+  lower_priority_of_this_thread(5);
   std::unique_lock lock(mutex_);
   while (!stopping_) {
     const Instant now = clock_.now();

@@ -4,9 +4,9 @@
 // Owner: one database, as its listener. RocksDB calls it on the thread that does the work.
 #pragma once
 
-#include <unistd.h>
-
 #include <rocksdb/listener.h>
+
+#include "node/port/thread_priority.h"
 
 namespace aspen::storage::rocksdb {
 
@@ -16,12 +16,7 @@ class BackgroundPriority final : public ::rocksdb::EventListener {
   void OnCompactionBegin(::rocksdb::DB*, const ::rocksdb::CompactionJobInfo&) override { lower(); }
 
  private:
-  // On Linux the nice value belongs to the thread.
-  static void lower() noexcept {
-    constexpr int steps = 5;
-    static thread_local const int lowered = ::nice(steps);
-    static_cast<void>(lowered);
-  }
+  static void lower() noexcept { lower_priority_of_this_thread(5); }
 };
 
 }  // namespace aspen::storage::rocksdb

@@ -2,7 +2,9 @@
 #include "node/api/security/bcrypt_hasher.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
+#include <algorithm>
 #include <future>
 
 #include "node/auth/errors.h"
@@ -45,6 +47,14 @@ class LoginThrottle : public testing::Test {
   platform::posix::PosixEntropy entropy;
   BcryptHasher hasher{{4, 1}, clock, entropy};
 };
+
+// At a much lower priority, logins time out on a busy machine.
+TEST_F(LoginThrottle, HashesAtASlightlyLowerPriority) {
+  const auto nice = std::make_shared<std::promise<int>>();
+  hasher.hash("any",
+              [nice](Result<std::string>&&) { nice->set_value(::getpriority(PRIO_PROCESS, 0)); });
+  EXPECT_EQ(nice->get_future().get(), std::min(::getpriority(PRIO_PROCESS, 0) + 5, 19));
+}
 
 TEST_F(LoginThrottle, DelaysTheThirdFailure) {
   for (const char* password : {"a", "b"}) EXPECT_FALSE(attempt("nat", password).get());
