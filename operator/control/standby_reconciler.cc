@@ -28,12 +28,12 @@ class StandbyReconciler::StandbyPass {
     const auto targets = member_targets(ports_.caches, cluster_);
     if (cluster_.spec.hibernated || !targets || !cluster_.status.may_serve())
       return {jobs_.failed(), {}};
-    RoleResult report = ports_.nodes.read_role(*targets);
+    RoleResult report = read_role(*targets);
     const auto change = report ? plan::role_change(cluster_, *report) : std::nullopt;
     const ChangeResult changed =
         change && ports_.leads() ? ports_.nodes.change_role(*targets, *change) : ChangeResult();
     const RoleResult before = report;
-    if (change) report = ports_.nodes.read_role(*targets);
+    if (change) report = read_role(*targets);
     jobs_.log_error("role", report ? "" : report.error().message);
     if (!report) return {true, {}};
     if (change && report->role != before->role) announce(*change, *before, *report);
@@ -54,6 +54,15 @@ class StandbyReconciler::StandbyPass {
   }
 
  private:
+  [[nodiscard]] RoleResult read_role(const NodeTargets& targets) const {
+    RoleResult report = ports_.nodes.read_role(targets);
+    if (!report || !plan::is_demotion_due(cluster_, *report)) return report;
+    const TargetResult target = ports_.nodes.read_target(targets);
+    if (!target) return tl::unexpected(target.error());
+    report->fenced = *target == api::MigrationTarget::closed;
+    return report;
+  }
+
   void announce(const api::RoleChange& change, const api::RoleReport& before,
                 const api::RoleReport& after) {
     const std::string revision = std::to_string(before.revision);

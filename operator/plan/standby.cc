@@ -25,9 +25,10 @@ bool is_new_standby(const api::Cluster& cluster, const api::RoleReport& report) 
          report.timeline == 1 && report.primary_id == report.cluster_id;
 }
 
-// By a migration from etcd. The spec counts too, because the status may have been lost.
-bool may_be_fenced(const api::Cluster& cluster) {
-  return cluster.takeover.read_only || (cluster.spec.etcd && !is_final(cluster.takeover.phase));
+// From etcd. The spec and the members count too, because the status may have been lost.
+bool is_migrating(const api::Cluster& cluster, const api::RoleReport& report) {
+  const bool begun = cluster.spec.etcd || cluster.takeover.phase != api::TakeoverPhase::none;
+  return report.fenced || (begun && !is_final(cluster.takeover.phase));
 }
 
 ClusterRole shown_role(const api::Cluster& cluster, const api::RoleReport& report) {
@@ -53,7 +54,7 @@ std::string standby_advice(const api::Cluster& cluster, const api::RoleReport& r
     return "spec.standby.promote.token is malformed: copy status.standby.demotionToken of the old "
            "primary";
   if (role == ClusterRole::primary) {
-    if (may_be_fenced(cluster) && spec.demote == to_hex(report.timeline_id))
+    if (is_migrating(cluster, report) && is_demotion_due(cluster, report))
       return "spec.standby.demote waits until the migration from etcd is finished or abandoned";
     const bool bootstrapped = (cluster.spec.restore || cluster.spec.etcd) && report.timeline == 1;
     return bootstrapped && spec.source ? "spec.bootstrap has made this cluster a primary: it "
@@ -105,6 +106,11 @@ bool is_superseded(const api::Cluster& cluster) {
          cluster.backups.message.ends_with(demotion_advice(cluster));
 }
 
+bool is_demotion_due(const api::Cluster& cluster, const api::RoleReport& report) {
+  return report.role == ClusterRole::primary && cluster.spec.standby &&
+         cluster.spec.standby->demote == to_hex(report.timeline_id);
+}
+
 std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
                                            const api::RoleReport& report) {
   using enum api::RoleChange::Kind;
@@ -114,9 +120,9 @@ std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
   const std::string present = to_hex(report.timeline_id);
   if (report.role == ClusterRole::primary) {
     // The promoted standby would inherit the migration's fence, and nobody would lift it.
-    if (may_be_fenced(cluster)) return std::nullopt;
+    if (is_migrating(cluster, report)) return std::nullopt;
     // Members before 0.5.0 cannot be initialized as a standby.
-    if (spec.demote != present && !is_new_standby(cluster, report)) return std::nullopt;
+    if (!is_demotion_due(cluster, report) && !is_new_standby(cluster, report)) return std::nullopt;
     return api::RoleChange{demote, report.timeline};
   }
   // A token of an earlier timeline is left over from an earlier switchover.

@@ -26,6 +26,8 @@ namespace aspen::plan {
 // Its follower fails, or has not caught up for minutes. status.standby.message says why.
 [[nodiscard]] bool is_stalled_standby(const api::Cluster& cluster);
 
+// Whether spec.standby.demote names the timeline of this primary.
+[[nodiscard]] bool is_demotion_due(const api::Cluster& cluster, const api::RoleReport& report);
 [[nodiscard]] std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
                                                          const api::RoleReport& report);
 // Its message says what in the specification has no effect, or is missing.

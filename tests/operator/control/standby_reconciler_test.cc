@@ -67,6 +67,12 @@ TEST_F(StandbyReconcilerTest, ADemotionWaitsUntilAMigrationHasOpenedTheCluster) 
   migrate(Json::object());
   const Json migrates = {{"bootstrap", {{"etcd", {{"endpoints", {"etcd:2379"}}}}}}};
   EXPECT_EQ(declare({{"demote", on(1)}}, migrates), Calls()) << "the status was lost";
+  world_.nodes.target = api::MigrationTarget::closed;
+  EXPECT_EQ(declare({{"demote", on(1)}}), Calls()) << "only the members know";
+  EXPECT_TRUE(world_.cluster().standby.message.contains("migration"));
+  world_.nodes.target = api::MigrationTarget::open;
+  migrate({{"phase", "Copying"}});
+  EXPECT_EQ(declare({{"demote", on(1)}}), Calls()) << "its end is not recorded";
   migrate({{"phase", "Switched"}});
   EXPECT_EQ(declare({{"demote", on(1)}}), Calls{"demote"});
 }
