@@ -9,6 +9,7 @@
 #include "operator/control/job_words.h"
 #include "operator/control/member_targets.h"
 #include "operator/control/observe.h"
+#include "operator/plan/ownership.h"
 
 namespace aspen::control {
 
@@ -29,8 +30,16 @@ plan::TakeoverClaims observe_migration_claims(const std::vector<Json>& objects) 
     const std::string mark = annotation_of(claim, plan::takeover_annotation);
     api::TakeoverRecord record = api::decode_takeover_record(parse_json(mark).value_or(Json()));
     if (plan::is_final(record.phase)) out.ended = std::move(record);
+    if (plan::is_etcd_origin(annotation_of(claim, plan::origin_annotation))) out.from_etcd = true;
   }
   return out;
+}
+
+bool has_claim_without_end(const Caches& caches, const NamespacedName& cluster) {
+  return std::ranges::any_of(
+      caches.store(resources::claims).of_cluster(cluster), [](const Object& claim) {
+        return observe_migration_claims(std::vector<Json>(1, *claim)).lack_end();
+      });
 }
 
 bool has_ended(const Json& pod) {
@@ -117,7 +126,9 @@ ReconcileResult MigrationReconciler::reconcile(const NamespacedName& key,
                                                const std::stop_token& stop) {
   const Object resource = ports_.caches.store(resources::aspen_clusters).find(key);
   const api::Cluster cluster = cluster_to_migrate(key, resource);
-  if (!has_migration(cluster) && !has_import_objects(ports_.caches, key)) return {};
+  const bool involved = has_migration(cluster) || has_import_objects(ports_.caches, key) ||
+                        has_claim_without_end(ports_.caches, key);
+  if (!involved) return {};
   if (!ports_.leads()) return {true, migration_retry};
   const ApiResult<Duration> again = advance(cluster, resource, stop);
   const std::string error = again ? "" : to_string(again.error());
@@ -210,7 +221,7 @@ ApiResult<Duration> MigrationReconciler::advance(const api::Cluster& cluster,
   if (!claims) return tl::unexpected(claims.error());
   const ApiResult<ImportObjects> seen = find_import(cluster, stop);
   if (!seen) return tl::unexpected(seen.error());
-  const TargetResult read = read_target(cluster);
+  const TargetResult read = read_target(cluster, *claims);
   const api::MigrationTarget target = read.value_or(api::MigrationTarget::unknown);
   plan::TakeoverPlan plan =
       plan::plan_takeover(cluster, observe(cluster, *seen, stop), *claims, target);
@@ -243,8 +254,10 @@ ApiResult<Duration> MigrationReconciler::advance(const api::Cluster& cluster,
   return phase == TakeoverPhase::copying ? job_recheck : Duration();
 }
 
-TargetResult MigrationReconciler::read_target(const api::Cluster& cluster) {
-  if (!has_migration(cluster) || !cluster.status.may_serve()) return api::MigrationTarget::unknown;
+TargetResult MigrationReconciler::read_target(const api::Cluster& cluster,
+                                              const plan::TakeoverClaims& claims) {
+  const bool needed = has_migration(cluster) || claims.lack_end();
+  if (!needed || !cluster.status.may_serve()) return api::MigrationTarget::unknown;
   const std::optional<NodeTargets> members = member_targets(ports_.caches, cluster);
   const TargetResult read =
       members ? ports_.nodes.read_target(*members)

@@ -78,6 +78,10 @@ std::string bootstrap_request(const api::Cluster& cluster) {
   return request.dump();
 }
 
+bool is_etcd_origin(const std::string& request) {
+  return api::parse_json(request).value_or(Json()).contains("etcd");
+}
+
 bool is_bootstrapped(const Facts& facts) {
   const std::string request = bootstrap_request(facts.cluster);
   ASPEN_ASSERT(!request.empty());

@@ -27,6 +27,8 @@ inline constexpr const char* layout_annotation = "aspen.io/layout";
 
 // The data that spec.bootstrap selects, without the credentials; empty: there is no such field.
 [[nodiscard]] std::string bootstrap_request(const api::Cluster& cluster);
+// Whether such a request is for a migration.
+[[nodiscard]] bool is_etcd_origin(const std::string& request);
 // Whether a claim that stays has the data that spec.bootstrap asks for.
 [[nodiscard]] bool is_bootstrapped(const Facts& facts);
 // The origin_annotation for claims that have none, such as a new member's; empty: none.

@@ -61,6 +61,10 @@ std::int64_t revision_in(const std::string& report) {
   return api::number_of(api::parse_json(report).value_or(Json()), "revision");
 }
 
+bool has_cut_over(const std::optional<TakeoverJob>& job) {
+  return job && !job->orphaned && job->state == TakeoverJob::State::succeeded;
+}
+
 // A cluster with a source is in the same role while it copies from there.
 bool awaits_fence(const api::Cluster& cluster, MigrationTarget target) {
   return target == MigrationTarget::awaiting &&
@@ -84,11 +88,12 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
   ASPEN_ASSERT(cluster.takeover.phase == TakeoverPhase::none);
   const bool own = job && !job->orphaned;
   if (!cluster.spec.etcd) {
-    // Its Job shows a migration that is still to be abandoned.
-    if (own && !cluster.status.cluster_id.empty()) plan.record.phase = TakeoverPhase::copying;
+    // Its Job or its fence shows a migration that is still to be ended.
+    const bool fenced = claims.lack_end() && target == MigrationTarget::closed;
+    if ((own || fenced) && !cluster.status.cluster_id.empty())
+      plan.record.phase = TakeoverPhase::copying;
     return plan;
   }
-  const bool succeeded = own && job->state == TakeoverJob::State::succeeded;
   if (!has_begun(cluster) && !claims.exist) {
     plan.record.phase = TakeoverPhase::pending;
   } else if (job && job->orphaned && !job->over) {
@@ -100,7 +105,7 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
     plan.record.read_only = true;
   } else if (target != MigrationTarget::open) {
     return await_promotion(cluster);
-  } else if (succeeded) {
+  } else if (has_cut_over(job)) {
     plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
   } else {
     plan.record = {TakeoverPhase::stopped, 0,
@@ -176,6 +181,7 @@ TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJo
   const bool copied = plan.record.phase != TakeoverPhase::pending;
   plan.record = {TakeoverPhase::stopped, 0,
                  copied ? why + " (the keys copied so far are kept)" : why};
+  if (has_cut_over(job)) plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
   return plan;
 }
 
@@ -187,7 +193,7 @@ TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<Take
   ASPEN_ASSERT(target != MigrationTarget::unknown);
   if (target == MigrationTarget::standby) return await_promotion(cluster);
   const bool closed = target == MigrationTarget::closed;
-  if (job && !job->orphaned && job->state == TakeoverJob::State::succeeded) {
+  if (has_cut_over(job)) {
     plan = follow(cluster, job);
     if (closed) plan.step = TakeoverStep::open_target;
     return plan;

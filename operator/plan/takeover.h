@@ -74,6 +74,10 @@ struct TakeoverImport {
 struct TakeoverClaims {
   bool exist = false;
   std::optional<api::TakeoverRecord> ended{};  // from takeover_annotation
+  bool from_etcd = false;                      // by origin_annotation
+
+  // Only the members know then whether the cluster is still fenced.
+  [[nodiscard]] bool lack_end() const { return from_etcd && !ended; }
 };
 
 enum class TakeoverStep : std::uint8_t {

@@ -69,6 +69,11 @@ class MigrationReconcilerTest : public testing::Test {
     const Json patch = Json::array({{{"op", "remove"}, {"path", path}}});
     set_status(world_.kube.get(resources::aspen_clusters, world_.key).at("status").patch(patch));
   }
+  // Neither the spec nor the status mentions it.
+  void forget_migration() {
+    world_.ask_for(1, Json::object());
+    lose_status("/etcd");
+  }
   // As the operator of 0.5.0 leaves a migration: an open cluster, and an import without the fence.
   void begin_unfenced() {
     ASSERT_NO_FATAL_FAILURE(begin_fenced());
@@ -174,13 +179,39 @@ TEST_F(MigrationReconcilerTest, RemovingTheFieldOpensTheCluster) {
 
 TEST_F(MigrationReconcilerTest, RemovingTheFieldOpensAClusterThatLostItsStatus) {
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
-  world_.ask_for(1, Json::object());
-  lose_status("/etcd");
+  forget_migration();
   for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
   lose_status("/etcd");
   EXPECT_EQ(reconcile(), "Copying");
   EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_FALSE(closed());
+}
+
+TEST_F(MigrationReconcilerTest, RemovingTheFieldOpensAClusterThatLostItsStatusAndJob) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  static_cast<void>(world_.pass());  // records the origin on the claim
+  forget_migration();
+  world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
+  EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_FALSE(closed());
+}
+
+// As in a cluster that was restored from a backup of a migration's target.
+TEST_F(MigrationReconcilerTest, AFenceStaysInAClusterThatDidNotMigrate) {
+  world_.form(1);
+  world_.nodes.target = api::MigrationTarget::closed;
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "");
+  EXPECT_TRUE(closed());
+}
+
+TEST_F(MigrationReconcilerTest, RemovingTheFieldDoesNotUndoACutover) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  play_job({{"conditions", {{{"type", "Complete"}, {"status", "True"}}}}});
+  forget_migration();
+  reconcile();
+  EXPECT_EQ(reconcile(), "Switched");
   EXPECT_FALSE(closed());
 }
 
@@ -279,11 +310,12 @@ TEST_F(MigrationReconcilerTest, AnImportWithoutTheFenceEndsWhileTheClusterIsPaus
 
 TEST_F(MigrationReconcilerTest, AnImportWithoutTheFenceEndsThoughTheResourceKnowsOfNone) {
   ASSERT_NO_FATAL_FAILURE(begin_unfenced());
-  world_.ask_for(1, Json::object());
-  lose_status("/etcd");
+  forget_migration();
   for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
   EXPECT_FALSE(has_pod());
+  EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_EQ(reconcile(), "Stopped");
 }
 
 TEST_F(MigrationReconcilerTest, AnImportWithoutTheFenceEndsAlsoWithoutTheResource) {
