@@ -128,6 +128,16 @@ class CutOff : public testing::TestWithParam<Cut> {
     return answer.status.error_code() == grpc::StatusCode::UNAVAILABLE &&
            answer.status.error_message().starts_with("etcdserver: request timed out");
   }
+  // A deposed leader that hears knows of its successor until the others give up its silent links.
+  // If it learns of that one only after the check, it forwards the first write, which is lost.
+  Answer write_without_leader(std::size_t deposed) {
+    const auto attempt = [&] {
+      EXPECT_TRUE(eventually([&] { return view(deposed).leader == 0; }));
+      return write(deposed, "later", LeaderNeeded::at_once);
+    };
+    const Answer first = attempt();
+    return GetParam() == Cut::cannot_send && is_unknown(first) ? attempt() : first;
+  }
   // What those are told who wait for a leader as long as the node lets them.
   void expect_patient_clients_told(std::size_t cut_off, std::future<Answer>& under_way) {
     auto later = std::async(std::launch::async, [&] { return write(cut_off, "later"); });
@@ -204,9 +214,7 @@ TEST_P(CutOff, LeaderStepsDownTellsItsClientsAndComesBackQuietly) {
     fmt::print(
         "a leader that {}: stepped down after {} ms, the next one took a write after {} ms\n",
         name_of(GetParam()), stepped_down.count(), since(begin).count());
-    // One that hears knows of its successor until the others give up its silent links.
-    ASSERT_TRUE(eventually([&] { return view(leader).leader == 0; }));
-    expect_no_leader(write(leader, "later", LeaderNeeded::at_once), "a write that needs a leader");
+    expect_no_leader(write_without_leader(leader), "a write that needs a leader");
     expect_no_leader(read(leader, LeaderNeeded::at_once), "a read that needs a leader");
     EXPECT_EQ(cluster.get(leader, "before", Consistency::serializable), "1");
     EXPECT_TRUE(eventually([&] {
