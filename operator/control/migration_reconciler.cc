@@ -221,7 +221,8 @@ ApiResult<Duration> MigrationReconciler::advance(const api::Cluster& cluster,
   if (!claims) return tl::unexpected(claims.error());
   const ApiResult<ImportObjects> seen = find_import(cluster, stop);
   if (!seen) return tl::unexpected(seen.error());
-  const TargetResult read = read_target(cluster, *claims);
+  const bool may_be_fenced = has_migration(cluster) || claims->lack_end() || !seen->job.is_null();
+  const TargetResult read = may_be_fenced ? read_target(cluster) : api::MigrationTarget::unknown;
   const api::MigrationTarget target = read.value_or(api::MigrationTarget::unknown);
   plan::TakeoverPlan plan =
       plan::plan_takeover(cluster, observe(cluster, *seen, stop), *claims, target);
@@ -254,10 +255,8 @@ ApiResult<Duration> MigrationReconciler::advance(const api::Cluster& cluster,
   return phase == TakeoverPhase::copying ? job_recheck : Duration();
 }
 
-TargetResult MigrationReconciler::read_target(const api::Cluster& cluster,
-                                              const plan::TakeoverClaims& claims) {
-  const bool needed = has_migration(cluster) || claims.lack_end();
-  if (!needed || !cluster.status.may_serve()) return api::MigrationTarget::unknown;
+TargetResult MigrationReconciler::read_target(const api::Cluster& cluster) {
+  if (!cluster.status.may_serve()) return api::MigrationTarget::unknown;
   const std::optional<NodeTargets> members = member_targets(ports_.caches, cluster);
   const TargetResult read =
       members ? ports_.nodes.read_target(*members)

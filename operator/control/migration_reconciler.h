@@ -51,9 +51,8 @@ class MigrationReconciler {
                                         const ImportObjects& seen, const std::stop_token& stop);
   [[nodiscard]] ApiResult<void> delete_pods(const std::vector<Json>& pods,
                                             const std::stop_token& stop);
-  // `unknown` if the plan does not need it, or the cluster cannot answer yet.
-  [[nodiscard]] TargetResult read_target(const api::Cluster& cluster,
-                                         const plan::TakeoverClaims& claims);
+  // `unknown` if the cluster cannot answer yet.
+  [[nodiscard]] TargetResult read_target(const api::Cluster& cluster);
   // Takes the step if it is one for the members.
   [[nodiscard]] ChangeResult change_target(plan::TakeoverStep step, const api::Cluster& cluster);
   [[nodiscard]] ApiResult<void> set_running(const Json& job, bool runs,

@@ -88,9 +88,11 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
   ASPEN_ASSERT(cluster.takeover.phase == TakeoverPhase::none);
   const bool own = job && !job->orphaned;
   if (!cluster.spec.etcd) {
-    // Its Job or its fence shows a migration that is still to be ended.
-    const bool fenced = claims.lack_end() && target == MigrationTarget::closed;
-    if ((own || fenced) && !cluster.status.cluster_id.empty())
+    // A fence or a Job that may run is still to be ended. An ended Job does not show how the
+    // migration ended, because suspending it can delete the pod that succeeded.
+    const bool fenced = (own || claims.lack_end()) && target == MigrationTarget::closed;
+    const bool may_run = own && !job->over;
+    if ((fenced || may_run) && !cluster.status.cluster_id.empty())
       plan.record.phase = TakeoverPhase::copying;
     return plan;
   }

@@ -314,8 +314,7 @@ TEST_F(MigrationReconcilerTest, AnImportWithoutTheFenceEndsThoughTheResourceKnow
   for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
   EXPECT_FALSE(has_pod());
-  EXPECT_EQ(reconcile(), "Copying");
-  EXPECT_EQ(reconcile(), "Stopped");
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "") << "nothing shows how it ended";
 }
 
 TEST_F(MigrationReconcilerTest, AnImportWithoutTheFenceEndsAlsoWithoutTheResource) {
