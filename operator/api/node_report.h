@@ -99,7 +99,7 @@ struct RoleReport {
   std::int64_t lag_revisions = 0;
   std::int64_t lag_seconds = 0;
   std::uint64_t timeline_id = 0;  // a checksum of the cluster's id and all its timelines
-  bool fenced = false;            // by a migration from etcd; read only before a demotion
+  bool fenced = false;            // by a migration from etcd; checked only if a demotion is due
 };
 
 struct RoleChange {
