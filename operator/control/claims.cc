@@ -180,6 +180,23 @@ StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts) {
   return all;
 }
 
+// A patch, because mark_claim() with a stale cache would remove what was applied.
+StepResult<> mark_origin(ClusterApi& api, const plan::Facts& facts,
+                         const std::vector<int>& ordinals) {
+  Patch patch;
+  patch.body["metadata"]["annotations"][plan::origin_annotation] =
+      plan::bootstrap_request(facts.cluster);
+  for (const int ordinal : ordinals) {
+    const auto seen = facts.claims.find(ordinal);
+    if (seen != facts.claims.end() && !seen->second.origin.empty()) continue;
+    const std::string name = "data-" + plan::pod_name(facts.cluster, ordinal);
+    const ApiResult<Json> written = api.patch(resources::claims, name, patch);
+    if (!written)
+      return Obstacle::failed("PersistentVolumeClaim " + name + ": " + to_string(written.error()));
+  }
+  return {};
+}
+
 StepResult<> grow_claims(ClusterApi& api, ClusterEvents& events, plan::Facts& facts) {
   StepResult<> end;
   plan::mark_oversized(facts);

@@ -26,6 +26,9 @@ namespace aspen::control {
 // On each claim: the origin and layout of its data, the Node that its pod ran on, and the labels
 // and annotations of spec.storage.
 [[nodiscard]] StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts);
+// On the claims of these members that have no origin yet: that of spec.bootstrap.
+[[nodiscard]] StepResult<> mark_origin(ClusterApi& api, const plan::Facts& facts,
+                                       const std::vector<int>& ordinals);
 
 // Sets the requests that storage.size calls for. A refusal becomes a fact, and all else goes on.
 // Possible obstacle: outdated, after all claims were tried.

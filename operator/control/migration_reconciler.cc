@@ -71,10 +71,6 @@ bool imports_unfenced(const Json& pod) {
   });
 }
 
-bool has_migration(const api::Cluster& cluster) {
-  return cluster.spec.etcd || cluster.takeover != api::TakeoverRecord();
-}
-
 // A resource that is missing, invalid or being deleted counts as one without a migration, so that
 // only an import without the fence is ended. ClusterReconciler reports an invalid one.
 api::Cluster cluster_to_migrate(const NamespacedName& key, const Object& resource) {
@@ -94,6 +90,13 @@ bool has_import_objects(const Caches& caches, const NamespacedName& cluster) {
   };
   return std::ranges::any_of(caches.store(resources::jobs).of_cluster(cluster), is_of_import) ||
          std::ranges::any_of(caches.store(resources::job_pods).of_cluster(cluster), is_of_import);
+}
+
+// Any one of these may be all that is left of a migration.
+bool has_migration(const Caches& caches, const api::Cluster& cluster) {
+  const NamespacedName key{cluster.space, cluster.name};
+  return cluster.spec.etcd || cluster.takeover != api::TakeoverRecord() ||
+         has_import_objects(caches, key) || has_claim_without_end(caches, key);
 }
 
 // `pods`: those that the Job controls.
@@ -126,9 +129,7 @@ ReconcileResult MigrationReconciler::reconcile(const NamespacedName& key,
                                                const std::stop_token& stop) {
   const Object resource = ports_.caches.store(resources::aspen_clusters).find(key);
   const api::Cluster cluster = cluster_to_migrate(key, resource);
-  const bool involved = has_migration(cluster) || has_import_objects(ports_.caches, key) ||
-                        has_claim_without_end(ports_.caches, key);
-  if (!involved) return {};
+  if (!has_migration(ports_.caches, cluster)) return {};
   if (!ports_.leads()) return {true, migration_retry};
   const ApiResult<Duration> again = advance(cluster, resource, stop);
   const std::string error = again ? "" : to_string(again.error());
@@ -221,8 +222,7 @@ ApiResult<Duration> MigrationReconciler::advance(const api::Cluster& cluster,
   if (!claims) return tl::unexpected(claims.error());
   const ApiResult<ImportObjects> seen = find_import(cluster, stop);
   if (!seen) return tl::unexpected(seen.error());
-  const bool may_be_fenced = has_migration(cluster) || claims->lack_end() || !seen->job.is_null();
-  const TargetResult read = may_be_fenced ? read_target(cluster) : api::MigrationTarget::unknown;
+  const TargetResult read = read_target(cluster);
   const api::MigrationTarget target = read.value_or(api::MigrationTarget::unknown);
   plan::TakeoverPlan plan =
       plan::plan_takeover(cluster, observe(cluster, *seen, stop), *claims, target);

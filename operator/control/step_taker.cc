@@ -113,7 +113,11 @@ StepResult<> StepTaker::take_one(const plan::InitCluster& step) {
                                      {{"standby", api::encode(status)}});
     if (!marked) return Obstacle::failed(to_string(marked.error()));
   }
-  if (plan::begins_read_only(facts_)) role = ClusterRole::copying;
+  if (plan::begins_read_only(facts_)) {
+    if (StepResult<> marked = mark_origin(ports_.api, facts_, step.ordinals); !marked)
+      return marked;
+    role = ClusterRole::copying;
+  }
   ChangeResult result = ports_.nodes.init(first, step.cluster_id, listed, role);
   // An interrupted Init resumes only in its own role, and the spec may have changed since.
   if (begun && !result && result.error().conclusion == ChangeConclusion::refused) {

@@ -56,9 +56,10 @@ bool has_begun(const api::Cluster& cluster) {
   return !cluster.status.cluster_id.empty() || cluster.status.is("Initialized");
 }
 
-// Of aspenctl's report; 0: there is none.
-std::int64_t revision_in(const std::string& report) {
-  return api::number_of(api::parse_json(report).value_or(Json()), "revision");
+// The revision is that of aspenctl's report, or 0 if there is none.
+api::TakeoverRecord cutover_record(const TakeoverJob& job) {
+  const Json report = api::parse_json(job.report).value_or(Json());
+  return {TakeoverPhase::switched, api::number_of(report, "revision"), {}};
 }
 
 bool has_cut_over(const std::optional<TakeoverJob>& job) {
@@ -88,12 +89,13 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
   ASPEN_ASSERT(cluster.takeover.phase == TakeoverPhase::none);
   const bool own = job && !job->orphaned;
   if (!cluster.spec.etcd) {
-    // A fence or a Job that may run is still to be ended. An ended Job does not show how the
-    // migration ended, because suspending it can delete the pod that succeeded.
-    const bool fenced = (own || claims.lack_end()) && target == MigrationTarget::closed;
+    // What is left of a migration gets a record again, so that it is abandoned. An ended Job does
+    // not show how the migration ended, because suspending it can delete the pod that succeeded.
+    const bool migrated_here = own || claims.lack_end();
+    if (!migrated_here || cluster.status.cluster_id.empty()) return plan;
     const bool may_run = own && !job->over;
-    if ((fenced || may_run) && !cluster.status.cluster_id.empty())
-      plan.record.phase = TakeoverPhase::copying;
+    if (target == MigrationTarget::awaiting) plan.record.phase = TakeoverPhase::pending;
+    if (target == MigrationTarget::closed || may_run) plan.record.phase = TakeoverPhase::copying;
     return plan;
   }
   if (!has_begun(cluster) && !claims.exist) {
@@ -108,7 +110,7 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
   } else if (target != MigrationTarget::open) {
     return await_promotion(cluster);
   } else if (has_cut_over(job)) {
-    plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
+    plan.record = cutover_record(*job);
   } else {
     plan.record = {TakeoverPhase::stopped, 0,
                    "spec.bootstrap.etcd is ignored: the cluster already has data"};
@@ -134,7 +136,7 @@ TakeoverPlan follow(const api::Cluster& cluster, const std::optional<TakeoverJob
   }
   switch (job->state) {
     case TakeoverJob::State::succeeded:
-      plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
+      plan.record = cutover_record(*job);
       return plan;
     case TakeoverJob::State::failed:
       plan.record.message = job->report;
@@ -183,7 +185,7 @@ TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJo
   const bool copied = plan.record.phase != TakeoverPhase::pending;
   plan.record = {TakeoverPhase::stopped, 0,
                  copied ? why + " (the keys copied so far are kept)" : why};
-  if (has_cut_over(job)) plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
+  if (has_cut_over(job)) plan.record = cutover_record(*job);
   return plan;
 }
 

@@ -13,6 +13,10 @@
 // The cluster itself decides, not the status or the Job: once it is open, no migration continues,
 // and it is never fenced again. Once the migration is over, the fence is lifted.
 //
+// Liveness: a new standby has the same role, and a restored cluster may have the same fence, and
+// neither may be opened. So the claims get their origin before Init: whatever else is lost, they
+// show that the cluster was closed for this migration.
+//
 // Safety: an import of 0.5.0 needs no fence, and overwrites what clients write. Its Job and its
 // pods are ended before any other step, whatever the spec and the status say.
 #pragma once

@@ -4,6 +4,9 @@
 
 #include <gtest/gtest.h>
 
+#include <utility>
+
+#include "operator/plan/ownership.h"
 #include "tests/operator/control/pass_world.h"
 
 namespace aspen::control {
@@ -40,14 +43,18 @@ class MigrationReconcilerTest : public testing::Test {
     status["version"] = "0.6.0";
     set_status(status);
   }
-  // A new cluster of such members, until its Job runs.
-  void begin_fenced() {
+  // A new cluster of such members, as Init leaves it.
+  void initialize() {
     ask(wish);
     ASSERT_EQ(reconcile(), "Pending");
     world_.form(1, {{"bootstrap", {{"etcd", wish}}}});
     ASSERT_EQ(world_.nodes.initial_roles, std::vector{ClusterRole::copying});
     world_.nodes.target = api::MigrationTarget::awaiting;
     upgrade();
+  }
+  // Until its Job runs.
+  void begin_fenced() {
+    ASSERT_NO_FATAL_FAILURE(initialize());
     for (int i = 0; i < 2; ++i) ASSERT_EQ(reconcile(), "Pending");
     ASSERT_EQ(world_.nodes.changes, std::vector<std::string>{"claim"});
     for (int i = 0; i < 2; ++i) ASSERT_EQ(reconcile(), "Copying");
@@ -190,7 +197,6 @@ TEST_F(MigrationReconcilerTest, RemovingTheFieldOpensAClusterThatLostItsStatus) 
 
 TEST_F(MigrationReconcilerTest, RemovingTheFieldOpensAClusterThatLostItsStatusAndJob) {
   ASSERT_NO_FATAL_FAILURE(begin_fenced());
-  static_cast<void>(world_.pass());  // records the origin on the claim
   forget_migration();
   world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
   EXPECT_EQ(reconcile(), "Copying");
@@ -224,6 +230,61 @@ TEST_F(MigrationReconcilerTest, RemovingTheFieldRightAfterInitOpensTheCluster) {
   EXPECT_EQ(reconcile(), "Pending");
   EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_EQ(world_.nodes.changes, (std::vector<std::string>{"claim", "open"}));
+}
+
+TEST_F(MigrationReconcilerTest, RemovingTheFieldOpensAClusterThatLostItsStatusRightAfterInit) {
+  ASSERT_NO_FATAL_FAILURE(initialize());
+  forget_migration();
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Pending");
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_EQ(world_.nodes.changes, (std::vector<std::string>{"claim", "open"}));
+}
+
+TEST_F(MigrationReconcilerTest, AClusterThatIsAppliedAgainRightAfterInitResumesItsMigration) {
+  ASSERT_NO_FATAL_FAILURE(initialize());
+  world_.orphan_and_apply_again();
+  world_.kube.erase(resources::stateful_sets, world_.key);
+  world_.kube.erase(resources::pods, {"blue", "c-0"});
+  const auto reports = std::exchange(world_.nodes.reports, {});
+  for (int i = 0; i < 2; ++i) static_cast<void>(world_.pass());
+  ASSERT_FALSE(world_.kube.get(resources::stateful_sets, world_.key).is_null());
+  world_.control();
+  world_.nodes.reports = reports;
+  world_.set_ready(0);
+  for (int i = 0; i < 4; ++i) static_cast<void>(world_.pass());
+  ASSERT_TRUE(world_.cluster().status.is("Available"))
+      << world_.kube.get(resources::aspen_clusters, world_.key).dump();
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(closed());
+  EXPECT_FALSE(job().is_null());
+}
+
+TEST_F(MigrationReconcilerTest, InitWaitsUntilTheClaimsRecordTheMigration) {
+  ask(wish);
+  EXPECT_EQ(reconcile(), "Pending");
+  world_.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
+    if (!has(request.body, plan::origin_annotation)) return std::nullopt;
+    return status_of(500, "InternalError");
+  };
+  const auto passes = [this] {
+    for (int i = 0; i < 10 && world_.nodes.changes.empty(); ++i) {
+      static_cast<void>(world_.pass());
+      world_.control();
+    }
+  };
+  passes();
+  EXPECT_TRUE(world_.nodes.initial_roles.empty());
+  world_.kube.fault = nullptr;
+  passes();
+  EXPECT_EQ(world_.nodes.initial_roles, std::vector{ClusterRole::copying});
+}
+
+// Init leaves a standby in the same role as a migration's target.
+TEST_F(MigrationReconcilerTest, ANewStandbyWithoutItsSourceIsNotOpened) {
+  world_.form(1);
+  world_.nodes.target = api::MigrationTarget::awaiting;
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "");
+  EXPECT_TRUE(world_.nodes.changes.empty());
 }
 
 TEST_F(MigrationReconcilerTest, AClusterThatWasInitializedWithoutTheFieldIsNotWrittenOver) {
