@@ -70,7 +70,11 @@ std::string new_volume_size(const Facts& facts) {
 ClaimNotes notes_of(const Facts& facts, const Claim& claim) {
   ClaimNotes notes{claim.host, claim.origin.empty() ? origin_of(facts) : claim.origin,
                    claim.layout};
-  if (notes.layout.empty() && claim.bound && facts.cluster.status.is("Initialized"))
+  const bool initialized = facts.cluster.status.is("Initialized");
+  // A migration's endpoints may change, and the latest manifest must find its claims again.
+  if (initialized && facts.cluster.spec.etcd && is_etcd_origin(notes.origin))
+    notes.origin = bootstrap_request(facts.cluster);
+  if (notes.layout.empty() && claim.bound && initialized)
     notes.layout = layout_of(facts.cluster.spec);
   return notes;
 }
