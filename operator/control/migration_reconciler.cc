@@ -35,13 +35,6 @@ plan::TakeoverClaims observe_migration_claims(const std::vector<Json>& objects) 
   return out;
 }
 
-bool has_claim_without_end(const Caches& caches, const NamespacedName& cluster) {
-  return std::ranges::any_of(
-      caches.store(resources::claims).of_cluster(cluster), [](const Object& claim) {
-        return observe_migration_claims(std::vector<Json>(1, *claim)).lack_end();
-      });
-}
-
 bool has_ended(const Json& pod) {
   const std::string phase = text_field(pod, {"status", "phase"});
   return phase == "Succeeded" || phase == "Failed";
@@ -125,6 +118,13 @@ plan::TakeoverJob observe_import(const Json& job, const std::vector<Json>& pods)
 
 }  // namespace
 
+bool has_claim_without_end(const Caches& caches, const NamespacedName& cluster) {
+  return std::ranges::any_of(
+      caches.store(resources::claims).of_cluster(cluster), [](const Object& claim) {
+        return observe_migration_claims(std::vector<Json>(1, *claim)).lack_end();
+      });
+}
+
 ReconcileResult MigrationReconciler::reconcile(const NamespacedName& key,
                                                const std::stop_token& stop) {
   const Object resource = ports_.caches.store(resources::aspen_clusters).find(key);
@@ -196,12 +196,12 @@ ApiResult<plan::TakeoverClaims> MigrationReconciler::check_claims(const api::Clu
 }
 
 ApiResult<void> MigrationReconciler::mark_claims(const api::Cluster& cluster,
+                                                 const api::TakeoverRecord& record,
                                                  const std::stop_token& stop) {
   ApiResult<void> marked;
-  if (!plan::is_final(cluster.takeover.phase) || cluster.status.cluster_id.empty()) return marked;
+  if (!plan::is_final(record.phase) || cluster.status.cluster_id.empty()) return marked;
   Patch patch;
-  patch.body["metadata"]["annotations"][plan::takeover_annotation] =
-      to_text(api::encode(cluster.takeover));
+  patch.body["metadata"]["annotations"][plan::takeover_annotation] = to_text(api::encode(record));
   for (const Object& claim :
        ports_.caches.store(resources::claims).of_cluster({cluster.space, cluster.name})) {
     const plan::TakeoverClaims seen = observe_migration_claims(std::vector<Json>(1, *claim));
@@ -216,8 +216,6 @@ ApiResult<void> MigrationReconciler::mark_claims(const api::Cluster& cluster,
 ApiResult<Duration> MigrationReconciler::advance(const api::Cluster& cluster,
                                                  const Object& resource,
                                                  const std::stop_token& stop) {
-  // A failure must not keep the Job from being suspended, so it is returned last.
-  const ApiResult<void> marked = mark_claims(cluster, stop);
   const ApiResult<plan::TakeoverClaims> claims = check_claims(cluster, stop);
   if (!claims) return tl::unexpected(claims.error());
   const ApiResult<ImportObjects> seen = find_import(cluster, stop);
@@ -226,9 +224,13 @@ ApiResult<Duration> MigrationReconciler::advance(const api::Cluster& cluster,
   const api::MigrationTarget target = read.value_or(api::MigrationTarget::unknown);
   plan::TakeoverPlan plan =
       plan::plan_takeover(cluster, observe(cluster, *seen, stop), *claims, target);
+  // An open cluster does not show how its migration ended, so the claims record that first. A
+  // failure must not keep the cluster closed or the Job running, so it is returned last.
+  const bool opens = plan.step == TakeoverStep::open_target;
+  const ApiResult<void> marked = mark_claims(cluster, opens ? plan.record : cluster.takeover, stop);
   const ChangeResult changed =
       read ? change_target(plan.step, cluster) : tl::unexpected(read.error());
-  if (!changed && !claims->ended && !plan::is_final(cluster.takeover.phase)) {
+  if (!changed && !plan::is_final(cluster.takeover.phase)) {
     plan.record = cluster.takeover;
     if (plan.record.phase != TakeoverPhase::none)
       plan.record.message = "the cluster cannot be fenced or opened: " + changed.error().message;

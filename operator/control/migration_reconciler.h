@@ -20,6 +20,9 @@
 
 namespace aspen::control {
 
+// Whether a cached claim of the cluster records the start of a migration, but not its end.
+[[nodiscard]] bool has_claim_without_end(const Caches& caches, const NamespacedName& cluster);
+
 class MigrationReconciler {
  public:
   MigrationReconciler(ReconcilerPorts ports, plan::Defaults defaults)
@@ -34,8 +37,9 @@ class MigrationReconciler {
   // Reads the members' claims while the migration may run.
   [[nodiscard]] ApiResult<plan::TakeoverClaims> check_claims(const api::Cluster& cluster,
                                                              const std::stop_token& stop);
-  // Records on them that it is over.
+  // Writes `record` on them if it is final.
   [[nodiscard]] ApiResult<void> mark_claims(const api::Cluster& cluster,
+                                            const api::TakeoverRecord& record,
                                             const std::stop_token& stop);
   struct ImportObjects {
     Json job;                         // null if the cluster has no import Job

@@ -8,6 +8,7 @@
 #include "node/base/assert.h"
 #include "operator/control/job_words.h"
 #include "operator/control/member_targets.h"
+#include "operator/control/migration_reconciler.h"
 #include "operator/control/observe.h"
 #include "operator/plan/standby.h"
 
@@ -28,6 +29,7 @@ class StandbyReconciler::StandbyPass {
     const auto targets = member_targets(ports_.caches, cluster_);
     if (cluster_.spec.hibernated || !targets || !cluster_.status.may_serve())
       return {jobs_.failed(), {}};
+    if (may_await_fence(*targets)) return {false, job_recheck};
     RoleResult report = read_role(*targets);
     const auto change = report ? plan::role_change(cluster_, *report) : std::nullopt;
     const ChangeResult changed =
@@ -54,6 +56,15 @@ class StandbyReconciler::StandbyPass {
   }
 
  private:
+  // Until its fence is set, a migration's target has the role of a new standby. The status or the
+  // claims tell the two apart.
+  [[nodiscard]] bool may_await_fence(const NodeTargets& targets) const {
+    constexpr auto awaiting = api::MigrationTarget::awaiting;
+    const bool migrates = cluster_.takeover.phase == api::TakeoverPhase::pending ||
+                          has_claim_without_end(ports_.caches, {cluster_.space, cluster_.name});
+    return migrates && ports_.nodes.read_target(targets).value_or(awaiting) == awaiting;
+  }
+
   [[nodiscard]] RoleResult read_role(const NodeTargets& targets) const {
     RoleResult report = ports_.nodes.read_role(targets);
     if (!report || !plan::is_demotion_due(cluster_, *report)) return report;
@@ -152,8 +163,6 @@ ReconcileResult StandbyReconciler::reconcile(const NamespacedName& key,
     records_.forget(key);
     return {};
   }
-  // Until its fence is set, a migration's target has the role of a new standby.
-  if (cluster->takeover.phase == api::TakeoverPhase::pending) return {};
   if (!ports_.leads()) return {true, job_recheck};
   ClusterJobs::Memory& memory = records_.of(key).memory;
   if (!memory.own_writes.shown(ports_.clock.now())) return ReconcileResult::suspend(caches_follow);

@@ -66,10 +66,11 @@ bool has_cut_over(const std::optional<TakeoverJob>& job) {
   return job && !job->orphaned && job->state == TakeoverJob::State::succeeded;
 }
 
-// A cluster with a source is in the same role while it copies from there.
-bool awaits_fence(const api::Cluster& cluster, MigrationTarget target) {
-  return target == MigrationTarget::awaiting &&
-         !(cluster.spec.standby && cluster.spec.standby->source);
+// A new standby has the same role, so with a source only the claims tell the two apart.
+bool awaits_fence(const api::Cluster& cluster, const TakeoverClaims& claims,
+                  MigrationTarget target) {
+  const bool has_source = cluster.spec.standby && cluster.spec.standby->source;
+  return target == MigrationTarget::awaiting && (claims.lack_end() || !has_source);
 }
 
 // Only a primary shows whether it is fenced, can be written to, or have its fence lifted.
@@ -104,7 +105,7 @@ TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<Tak
     plan.step = TakeoverStep::end_job;
   } else if (cluster.status.cluster_id.empty() || target == MigrationTarget::unknown) {
     return plan;  // the claims may be of a former cluster, and be deleted yet
-  } else if (target == MigrationTarget::closed || awaits_fence(cluster, target)) {
+  } else if (target == MigrationTarget::closed || awaits_fence(cluster, claims, target)) {
     plan.record.phase = TakeoverPhase::copying;
     plan.record.read_only = true;
   } else if (target != MigrationTarget::open) {
@@ -167,21 +168,27 @@ TakeoverPlan follow(const api::Cluster& cluster, const std::optional<TakeoverJob
 
 // Ends the Job, and then opens the cluster.
 TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
-                     MigrationTarget target, const std::string& why) {
+                     const TakeoverClaims& claims, MigrationTarget target) {
   TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
   ASPEN_ASSERT(!is_final(plan.record.phase));
-  ASPEN_ASSERT(!why.empty());
+  ASPEN_ASSERT(!cluster.spec.etcd || target == MigrationTarget::open);
   if (job && !job->over && job->state != TakeoverJob::State::succeeded) {
     plan.step = TakeoverStep::end_job;
     return plan;
   }
   if (target == MigrationTarget::unknown && !cluster.status.cluster_id.empty()) return plan;
   if (target == MigrationTarget::standby) return await_promotion(cluster);
-  if (awaits_fence(cluster, target)) {
+  if (awaits_fence(cluster, claims, target)) {
     plan.step = TakeoverStep::close_target;  // the way out of its role
     return plan;
   }
   if (target == MigrationTarget::closed) plan.step = TakeoverStep::open_target;
+  std::string why = "spec.bootstrap.etcd was removed";
+  if (cluster.spec.etcd) {
+    why =
+        "the cluster accepts writes, which the migration would undo: it was opened before the "
+        "cutover, or has run 0.5.0; migrate into a new cluster";
+  }
   const bool copied = plan.record.phase != TakeoverPhase::pending;
   plan.record = {TakeoverPhase::stopped, 0,
                  copied ? why + " (the keys copied so far are kept)" : why};
@@ -191,7 +198,7 @@ TakeoverPlan abandon(const api::Cluster& cluster, const std::optional<TakeoverJo
 
 // follow(), with the fence set before the Job and lifted after it.
 TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
-                           MigrationTarget target) {
+                           const TakeoverClaims& claims, MigrationTarget target) {
   TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
   ASPEN_ASSERT(cluster.spec.etcd.has_value());
   ASPEN_ASSERT(target != MigrationTarget::unknown);
@@ -202,11 +209,7 @@ TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<Take
     if (closed) plan.step = TakeoverStep::open_target;
     return plan;
   }
-  if (target == MigrationTarget::open) {
-    return abandon(cluster, job, target,
-                   "the cluster accepts writes, which the migration would undo: it was opened "
-                   "before the cutover, or has run 0.5.0; migrate into a new cluster");
-  }
+  if (target == MigrationTarget::open) return abandon(cluster, job, claims, target);
   if (!closed) {
     plan.step = TakeoverStep::close_target;
     return plan;
@@ -217,7 +220,7 @@ TakeoverPlan follow_fenced(const api::Cluster& cluster, const std::optional<Take
   return plan;
 }
 
-// The status says that the cluster is open, whichever operator wrote that.
+// The status or the claims say that the migration is over, whichever operator wrote that.
 TakeoverStep finish(const std::optional<TakeoverJob>& job, MigrationTarget target) {
   // A Job that succeeded is suspended too: a copy of it without its status would run again.
   if (job && !job->over) return TakeoverStep::end_job;
@@ -285,18 +288,22 @@ TakeoverPlan plan_takeover(const api::Cluster& cluster, const TakeoverImport& im
   // In an open cluster, all that is left to do is to end the Job and say so.
   if (cluster.spec.paused && target != MigrationTarget::open) return plan;
   if (is_final(plan.record.phase) || (claims.ended && has_id)) {
-    if (!is_final(plan.record.phase)) plan.record = *claims.ended;
     plan.step = finish(job, target);
+    // The claims record the end before the cluster opens, and the status after it.
+    const bool closed = target == MigrationTarget::unknown ? plan.record.read_only
+                                                           : target == MigrationTarget::closed;
+    const bool stays_closed = closed && plan.step != TakeoverStep::open_target;
+    if (!is_final(plan.record.phase) && !stays_closed) plan.record = *claims.ended;
   } else if (plan.record.phase == TakeoverPhase::none) {
     return without_record(cluster, job, claims, target);
   } else if (plan.record.phase == TakeoverPhase::pending && !has_id && claims.exist) {
     plan.record = {};  // a new cluster gets its id first, so these claims were there before
   } else if (!cluster.spec.etcd) {
-    return abandon(cluster, job, target, "spec.bootstrap.etcd was removed");
+    return abandon(cluster, job, claims, target);
   } else if (cluster.spec.hibernated) {
     if (job) plan.step = TakeoverStep::remove_job;
   } else if (cluster.status.may_serve() && has_id && target != MigrationTarget::unknown) {
-    return follow_fenced(cluster, job, target);
+    return follow_fenced(cluster, job, claims, target);
   }
   return plan;
 }

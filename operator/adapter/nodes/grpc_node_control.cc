@@ -217,7 +217,8 @@ ChangeResult GrpcNodeControl::change_role(const NodeTargets& targets,
 TargetResult GrpcNodeControl::read_target(const NodeTargets& targets) {
   const RoleResult role = read_role(targets);
   if (!role) return tl::unexpected(role.error());
-  if (role->role == ClusterRole::copying) return api::MigrationTarget::awaiting;
+  const bool never_followed = role->timeline == 1 && role->primary_id == role->cluster_id;
+  if (role->role == ClusterRole::copying && never_followed) return api::MigrationTarget::awaiting;
   if (role->role != ClusterRole::primary) return api::MigrationTarget::standby;
   bool closed = false;
   const ChangeResult read = change(targets, [&closed](client::Client& client, Duration) {

@@ -6,6 +6,7 @@
 
 #include <utility>
 
+#include "operator/control/standby_reconciler.h"
 #include "operator/plan/ownership.h"
 #include "tests/operator/control/pass_world.h"
 
@@ -13,6 +14,7 @@ namespace aspen::control {
 namespace {
 
 const Json wish = {{"endpoints", {"https://etcd:2379"}}, {"secret", "etcd-client"}};
+const Json with_source = {{"source", {{"endpoints", {"east:2379"}}}}};
 
 class MigrationReconcilerTest : public testing::Test {
  protected:
@@ -170,6 +172,7 @@ TEST_F(MigrationReconcilerTest, TheClusterOpensAfterTheJobAndBeforeTheStatusSays
   EXPECT_TRUE(has(world_.cluster().takeover.message, "no leader"));
   EXPECT_GT(result_.again, Duration());
   EXPECT_TRUE(closed());
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Switching");
   world_.nodes.answer = {};
   EXPECT_EQ(reconcile(), "Switched");
   EXPECT_FALSE(closed());
@@ -277,6 +280,57 @@ TEST_F(MigrationReconcilerTest, InitWaitsUntilTheClaimsRecordTheMigration) {
   world_.kube.fault = nullptr;
   passes();
   EXPECT_EQ(world_.nodes.initial_roles, std::vector{ClusterRole::copying});
+}
+
+TEST_F(MigrationReconcilerTest, ASourceDoesNotKeepATargetClosedRightAfterInit) {
+  ASSERT_NO_FATAL_FAILURE(initialize());
+  world_.ask_for(1, {{"standby", with_source}});
+  EXPECT_EQ(reconcile(), "Pending");
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_EQ(world_.nodes.changes, (std::vector<std::string>{"claim", "open"}));
+}
+
+TEST_F(MigrationReconcilerTest, ATargetThatLostItsStatusRightAfterInitDoesNotFollowItsSource) {
+  ASSERT_NO_FATAL_FAILURE(initialize());
+  world_.ask_for(1, {{"standby", with_source}, {"bootstrap", {{"etcd", wish}}}});
+  lose_status("/etcd");
+  world_.nodes.role = {ClusterRole::copying, 2, 2, 1, 1};
+  StandbyReconciler standby{world_.ports(), world_.defaults};
+  world_.look();
+  static_cast<void>(standby.reconcile(world_.key, world_.source.get_token()));
+  EXPECT_TRUE(world_.kube.all(resources::deployments).empty());
+  EXPECT_FALSE(world_.cluster().standby.role) << "it would be demoted after the cutover";
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(closed());
+}
+
+TEST_F(MigrationReconcilerTest, TheClaimsFollowAChangeOfTheEndpoints) {
+  const auto change_endpoint = [this](const char* endpoint) {
+    ask({{"endpoints", {endpoint}}});
+    static_cast<void>(world_.pass());
+    const Json claim = world_.kube.get(resources::claims, {"blue", "data-c-0"});
+    EXPECT_EQ(text_field(claim, {"metadata", "annotations", plan::origin_annotation}),
+              plan::bootstrap_request(world_.cluster()));
+  };
+  ASSERT_NO_FATAL_FAILURE(initialize());
+  change_endpoint("before-the-fence:2379");
+  for (int i = 0; i < 4; ++i) reconcile();
+  change_endpoint("during-the-copy:2379");
+  play_job({{"conditions", {{{"type", "Complete"}, {"status", "True"}}}}});
+  ASSERT_EQ(reconcile(), "Switched");
+  change_endpoint("after-the-cutover:2379");
+}
+
+TEST_F(MigrationReconcilerTest, TheClaimsRecordTheCutoverBeforeTheClusterOpens) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  play_job({{"conditions", {{{"type", "Complete"}, {"status", "True"}}}}});
+  refuse(world_, "/status", 500, "not now");
+  EXPECT_EQ(reconcile(), "Copying");
+  ASSERT_FALSE(closed());
+  world_.kube.fault = nullptr;
+  lose_status("/etcd");
+  world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
+  EXPECT_EQ(reconcile(), "Switched");
 }
 
 // Init leaves a standby in the same role as a migration's target.
