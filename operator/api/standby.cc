@@ -54,7 +54,7 @@ tl::expected<StandbySpec, std::string> decode_standby_spec(const Json& spec) {
 }
 
 StandbyStatus decode_standby_status(const Json& status) {
-  ASPEN_ASSERT(status.is_object());
+  ASPEN_ASSERT(status.is_object() || status.is_null());  // as encode() gives it
   for (std::size_t role = 0; role < role_names.size(); ++role) {
     if (text_of(status, "role") != role_names[role]) continue;
     std::optional<std::int64_t> lag;

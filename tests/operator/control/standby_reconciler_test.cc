@@ -54,6 +54,16 @@ TEST_F(StandbyReconcilerTest, AClusterWithoutTheFieldIsNotPolled) {
   EXPECT_FALSE(world_.cluster().standby.role);
 }
 
+TEST_F(StandbyReconcilerTest, RemovingTheFieldFromAPrimaryRemovesItsStatus) {
+  form();
+  EXPECT_EQ(declare({{"source", source_}}), Calls());
+  ASSERT_EQ(world_.cluster().standby.role, ClusterRole::primary);
+  EXPECT_EQ(declare({}), Calls());
+  EXPECT_FALSE(
+      world_.kube.get(resources::aspen_clusters, world_.key)["status"].contains("standby"));
+  EXPECT_EQ(result_.again, Duration());
+}
+
 TEST_F(StandbyReconcilerTest, ADemotionWaitsUntilAMigrationHasOpenedTheCluster) {
   const auto migrate = [this](const Json& record) {
     Json resource = world_.kube.get(resources::aspen_clusters, world_.key);
