@@ -67,6 +67,15 @@ StepResult<> mark_claim(ClusterApi& api, const api::Cluster& cluster, const Json
   return written ? StepResult<>() : Obstacle::of(resources::claims, name, written.error());
 }
 
+// A patch, because mark_claim() with a stale cache would remove what was applied.
+StepResult<> set_origin(ClusterApi& api, const std::string& name, const Json& origin) {
+  Patch patch;
+  patch.body["metadata"]["annotations"][plan::origin_annotation] = origin;
+  const ApiResult<Json> written = api.patch(resources::claims, name, patch);
+  if (written) return {};
+  return Obstacle::failed("PersistentVolumeClaim " + name + ": " + to_string(written.error()));
+}
+
 // A log goes with its data.
 StepResult<> mark_log_claim(ClusterApi& api, const plan::Facts& facts, int ordinal) {
   const std::string name = log_claim_name(facts.cluster, ordinal);
@@ -180,19 +189,21 @@ StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts) {
   return all;
 }
 
-// A patch, because mark_claim() with a stale cache would remove what was applied.
 StepResult<> mark_origin(ClusterApi& api, const plan::Facts& facts,
                          const std::vector<int>& ordinals) {
-  Patch patch;
-  patch.body["metadata"]["annotations"][plan::origin_annotation] =
-      plan::bootstrap_request(facts.cluster);
   for (const int ordinal : ordinals) {
     const auto seen = facts.claims.find(ordinal);
     if (seen != facts.claims.end() && !seen->second.origin.empty()) continue;
     const std::string name = "data-" + plan::pod_name(facts.cluster, ordinal);
-    const ApiResult<Json> written = api.patch(resources::claims, name, patch);
-    if (!written)
-      return Obstacle::failed("PersistentVolumeClaim " + name + ": " + to_string(written.error()));
+    if (auto set = set_origin(api, name, plan::bootstrap_request(facts.cluster)); !set) return set;
+  }
+  return {};
+}
+
+StepResult<> clear_etcd_origin(ClusterApi& api, const plan::Facts& facts) {
+  for (const auto& [ordinal, claim] : facts.claims) {
+    if (!plan::is_etcd_origin(claim.origin)) continue;
+    if (auto cleared = set_origin(api, claim.name, nullptr); !cleared) return cleared;
   }
   return {};
 }

@@ -29,6 +29,8 @@ namespace aspen::control {
 // On the claims of these members that have no origin yet: that of spec.bootstrap.
 [[nodiscard]] StepResult<> mark_origin(ClusterApi& api, const plan::Facts& facts,
                                        const std::vector<int>& ordinals);
+// Undoes that for a migration that was given up before Init.
+[[nodiscard]] StepResult<> clear_etcd_origin(ClusterApi& api, const plan::Facts& facts);
 
 // Sets the requests that storage.size calls for. A refusal becomes a fact, and all else goes on.
 // Possible obstacle: outdated, after all claims were tried.

@@ -113,11 +113,15 @@ StepResult<> StepTaker::take_one(const plan::InitCluster& step) {
                                      {{"standby", api::encode(status)}});
     if (!marked) return Obstacle::failed(to_string(marked.error()));
   }
+  // A migration's target and a standby begin in the same role: the claims' origin tells them apart.
+  StepResult<> recorded;
   if (plan::begins_read_only(facts_)) {
-    if (StepResult<> marked = mark_origin(ports_.api, facts_, step.ordinals); !marked)
-      return marked;
+    recorded = mark_origin(ports_.api, facts_, step.ordinals);
     role = ClusterRole::copying;
+  } else if (!begun && is_standby(role)) {
+    recorded = clear_etcd_origin(ports_.api, facts_);
   }
+  if (!recorded) return recorded;
   ChangeResult result = ports_.nodes.init(first, step.cluster_id, listed, role);
   // An interrupted Init resumes only in its own role, and the spec may have changed since.
   if (begun && !result && result.error().conclusion == ChangeConclusion::refused) {

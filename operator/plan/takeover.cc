@@ -290,10 +290,8 @@ TakeoverPlan plan_takeover(const api::Cluster& cluster, const TakeoverImport& im
   if (is_final(plan.record.phase) || (claims.ended && has_id)) {
     plan.step = finish(job, target);
     // The claims record the end before the cluster opens, and the status after it.
-    const bool closed = target == MigrationTarget::unknown ? plan.record.read_only
-                                                           : target == MigrationTarget::closed;
-    const bool stays_closed = closed && plan.step != TakeoverStep::open_target;
-    if (!is_final(plan.record.phase) && !stays_closed) plan.record = *claims.ended;
+    const bool opened = target == MigrationTarget::open || plan.step == TakeoverStep::open_target;
+    if (!is_final(plan.record.phase) && opened) plan.record = *claims.ended;
   } else if (plan.record.phase == TakeoverPhase::none) {
     return without_record(cluster, job, claims, target);
   } else if (plan.record.phase == TakeoverPhase::pending && !has_id && claims.exist) {

@@ -54,6 +54,12 @@ class MigrationReconcilerTest : public testing::Test {
     world_.nodes.target = api::MigrationTarget::awaiting;
     upgrade();
   }
+  void run_until_init() {
+    for (int i = 0; i < 10 && world_.nodes.changes.empty(); ++i) {
+      static_cast<void>(world_.pass());
+      world_.control();
+    }
+  }
   // Until its Job runs.
   void begin_fenced() {
     ASSERT_NO_FATAL_FAILURE(initialize());
@@ -269,17 +275,40 @@ TEST_F(MigrationReconcilerTest, InitWaitsUntilTheClaimsRecordTheMigration) {
     if (!has(request.body, plan::origin_annotation)) return std::nullopt;
     return status_of(500, "InternalError");
   };
-  const auto passes = [this] {
-    for (int i = 0; i < 10 && world_.nodes.changes.empty(); ++i) {
-      static_cast<void>(world_.pass());
-      world_.control();
-    }
-  };
-  passes();
+  run_until_init();
   EXPECT_TRUE(world_.nodes.initial_roles.empty());
   world_.kube.fault = nullptr;
-  passes();
+  run_until_init();
   EXPECT_EQ(world_.nodes.initial_roles, std::vector{ClusterRole::copying});
+}
+
+TEST_F(MigrationReconcilerTest, AClusterThatIsInitializedAsAStandbyInsteadIsNotOpened) {
+  ask(wish);
+  EXPECT_EQ(reconcile(), "Pending");
+  world_.nodes.answer = tl::unexpected(ChangeFailure{{}, "no answer"});
+  run_until_init();
+  world_.nodes.answer = {};
+  world_.nodes.changes.clear();
+  world_.form(1, {{"standby", with_source}});
+  world_.nodes.target = api::MigrationTarget::awaiting;
+  EXPECT_EQ(reconcile(), "Stopped");
+  EXPECT_TRUE(world_.nodes.changes.empty());
+}
+
+TEST_F(MigrationReconcilerTest, TheStatusShowsTheClaimsResultOnlyOnceTheClusterIsOpen) {
+  ASSERT_NO_FATAL_FAILURE(begin_fenced());
+  play_job({{"conditions", {{{"type", "Complete"}, {"status", "True"}}}}});
+  world_.nodes.answer = tl::unexpected(ChangeFailure{{}, "no leader"});
+  EXPECT_EQ(reconcile(), "Copying");
+  world_.nodes.answer = {};
+  lose_status("/etcd");
+  for (const auto target : {api::MigrationTarget::unknown, api::MigrationTarget::standby}) {
+    world_.nodes.target = target;
+    EXPECT_EQ(reconcile(), "");
+  }
+  world_.nodes.target = api::MigrationTarget::closed;
+  EXPECT_EQ(reconcile(), "Switched");
+  EXPECT_FALSE(closed());
 }
 
 TEST_F(MigrationReconcilerTest, ASourceDoesNotKeepATargetClosedRightAfterInit) {
