@@ -72,6 +72,7 @@ Json encode(const StandbyStatus& status) {
   if (!status.role) return {};
   ASPEN_ASSERT(static_cast<std::size_t>(*status.role) < role_names.size());
   const bool lags = is_standby(*status.role);
+  const bool copies = *status.role == ClusterRole::copying;  // it may never have been in step
   return {{"role", role_names[static_cast<std::size_t>(*status.role)]},
           {"timeline", status.timeline},
           {"timelineId", unless_empty(status.timeline_id)},
@@ -79,7 +80,7 @@ Json encode(const StandbyStatus& status) {
           {"primaryId", unless_empty(status.primary_id)},
           {"demotionToken", unless_empty(status.demotion_token)},
           {"lagRevisions", lags && status.lag_revisions ? Json(*status.lag_revisions) : Json()},
-          {"lagSeconds", lags ? Json(status.lag_seconds) : Json()},
+          {"lagSeconds", lags && !copies ? Json(status.lag_seconds) : Json()},
           {"message", unless_empty(truncated(status.message, standby_message_max))}};
 }
 

@@ -3113,7 +3113,8 @@ spec:
                     lagSeconds:
                       type: integer
                       format: int64
-                      description: Time since this standby last had all that the primary had.
+                      description: >-
+                        Time since this standby last had all that the primary had. Absent during a base copy.
                     message:
                       type: string
                       maxLength: 4096

@@ -184,6 +184,15 @@ TEST_F(StandbyReconcilerTest, SaysWhyTheFollowersPodIsRefused) {
   EXPECT_EQ(world_.condition("Degraded").reason, "StandbyStalled");
 }
 
+TEST_F(StandbyReconcilerTest, ABaseCopyHasNoLagInSeconds) {
+  form();
+  become(ClusterRole::copying, 1, 1);
+  world_.nodes.role.lag_seconds = 1'800'000'000;
+  EXPECT_EQ(declare({{"source", source_}}), Calls());
+  const Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  EXPECT_FALSE(status.at("standby").contains("lagSeconds"));
+}
+
 TEST_F(StandbyReconcilerTest, AStandbyThatHearsNothingOmitsItsLagAndIsDegraded) {
   form();
   become(ClusterRole::standby, 1, 50);
