@@ -96,8 +96,6 @@ inline constexpr std::size_t physical_waits_max = 1024;
 inline constexpr std::size_t scan_steps_per_check = 256;
 // Writes that wait for the log writer's mailbox.
 inline constexpr std::size_t log_writes_waiting_max = 1U << 20U;
-// Reads of the log under way for one follower.
-inline constexpr std::size_t log_reads_per_peer_max = window_appends_max;
 inline constexpr std::size_t log_line_bytes_max = 4096;
 // A node whose actors published nothing for that long is not live.
 inline constexpr std::int64_t health_silence_ms_max = 10'000;
@@ -106,9 +104,6 @@ inline constexpr std::int64_t health_silence_ms_max = 10'000;
 inline constexpr std::size_t controls_pending_max = 64;
 
 static_assert(replica_mailbox_max >= requests_pending_max, "a full table fits behind itself");
-// ---- the consensus core
-// Entries that one append asks the driver to read; small entries fill it, large ones cut it short.
-inline constexpr std::size_t append_spec_entries_max = 1024;
 
 static_assert(frame_payload_bytes_max >= entry_bytes_max + 64 * 1024, "any entry fits, forwarded");
 static_assert(frame_payload_bytes_max >= append_bytes_max + 64 * 1024, "an append fits");
@@ -230,7 +225,6 @@ inline constexpr std::size_t http_query_bytes_max = 1024;
 inline constexpr std::size_t metric_series_max = 8192;
 
 static_assert(entry_bytes_max > request_bytes_max, "a request of the largest size must fit");
-static_assert(append_spec_entries_max <= append_entries_max, "an append holds what was read");
 static_assert(window_bytes_max >= 2 * append_bytes_max, "two appends in flight keep a link busy");
 
 // ---- actors

@@ -325,8 +325,8 @@ LoggedConfig Core::config_at(Index index) const {
   return state_->config_at(index);
 }
 
-bool Core::wants(const PeerId& to, const AppendSpec& spec) const noexcept {
-  return state_->wants(to, spec);
+Index Core::last() const noexcept {
+  return state_->log.last().index;
 }
 
 Index Core::held() const noexcept {

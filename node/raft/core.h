@@ -13,9 +13,8 @@
 //   - LogDurable is cumulative. A failed write or fsync is never reported: the process ends.
 //   - A Send leaves at once if `after` is 0, otherwise when LogDurable has reached `after`. Sends
 //     to one peer that are released together keep their order.
-//   - AppendSpec: the driver reads entries lo..hi from the log. If the term at hi is no longer
-//     term_hi, or the entries were purged, it drops the message. It may send fewer entries than
-//     asked for: as many as fit into Tuning.append_bytes, and at least the first.
+//   - AppendSpec: the driver reads entries lo..hi from the log, and steps the core with
+//     EntriesRead. It may read fewer, or drop the request: the core asks again.
 //   - CommitRange is safe to apply: it is committed and durable in the local log (RULES.md).
 #pragma once
 
@@ -144,9 +143,24 @@ struct PurgeUpTo {
   Index index;
 };
 
+// Entries that a peer lacks, and that are only on the disk.
+struct AppendSpec {
+  Term term;
+  Index lo;  // first entry
+  Index hi;  // last entry, hi >= lo
+  Epoch epoch;
+  friend bool operator==(const AppendSpec&, const AppendSpec&) noexcept = default;
+};
+// The first entries of `spec`: at least one, and no more than fit into one append.
+struct EntriesRead {
+  PeerId to;
+  AppendSpec spec;
+  std::vector<Entry> entries;
+};
+
 using Input =
     std::variant<Tick, Received, Propose, Read, LogDurable, Applied, PeerLink, PeerDown, Campaign,
-                 ChangeConfig, Transfer, SnapshotSent, SnapshotInstalled, PurgeUpTo>;
+                 ChangeConfig, Transfer, SnapshotSent, SnapshotInstalled, PurgeUpTo, EntriesRead>;
 
 // ---- effects
 
@@ -158,17 +172,6 @@ struct LogIo {
   std::optional<HardState> hard_state;
   std::vector<Entry> append;  // contiguous, after what is left
   friend bool operator==(const LogIo&, const LogIo&) = default;
-};
-
-struct AppendSpec {
-  Term term;
-  LogId prev;
-  Index lo;  // first entry
-  Index hi;  // last entry, hi >= lo
-  Term term_hi;
-  Index commit;
-  Epoch epoch;
-  friend bool operator==(const AppendSpec&, const AppendSpec&) noexcept = default;
 };
 
 struct Send {
@@ -286,8 +289,7 @@ class Core {
   [[nodiscard]] LoggedConfig config_at(Index index) const;
   [[nodiscard]] SoftState soft() const noexcept;
   [[nodiscard]] Metrics metrics() const;
-  // False if what was asked for with `spec` is not wanted any more: the driver drops the answer.
-  [[nodiscard]] bool wants(const PeerId& to, const AppendSpec& spec) const noexcept;
+  [[nodiscard]] Index last() const noexcept;
   // Term of an entry of the log, if it is not purged.
   [[nodiscard]] std::optional<Term> term_at(Index index) const noexcept;
   // Every member is known to have the entries up to there on its disk.

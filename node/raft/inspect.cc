@@ -100,7 +100,7 @@ struct MessageHasher {
   void operator()(const TimeoutNow& m) const { h.add(12).add(m.term); }
   void operator()(const Message& m) const { std::visit(*this, m); }
   void operator()(const AppendSpec& m) const {
-    h.add(11).add(m.term).add(m.prev).add(m.lo).add(m.hi).add(m.term_hi).add(m.commit).add(m.epoch);
+    h.add(11).add(m.term).add(m.lo).add(m.hi).add(m.epoch);
   }
 };
 

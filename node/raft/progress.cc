@@ -19,6 +19,7 @@ void Progress::sent(Index last, std::uint64_t size_bytes) {
   window.push_back({last, size_bytes});
   window_bytes += size_bytes;
   next = last + 1;
+  waiting = 0;
 }
 
 bool Progress::acknowledged(Index index) noexcept {
@@ -30,7 +31,8 @@ bool Progress::acknowledged(Index index) noexcept {
   if (index <= match) return false;
   match = index;
   anchored = false;
-  waiting = 0;
+  // A read of the log from `next` on is still needed unless `next` moves.
+  if (state != ProgressState::replicate || next <= match) waiting = 0;
   next = std::max(next, match + 1);
   return true;
 }
@@ -42,9 +44,8 @@ void Progress::accepted(Index index) noexcept {
   if (state == ProgressState::replicate) return;
   ASPEN_ASSERT(window.empty());
   // An acknowledgement stops at the peer's durable index: what it holds beyond is sent once more.
-  // One that says nothing new does not end the wait of a later probe: a peer with a slow disk would
-  // be sent the same entries once per round trip, and once per duplicate of its answer.
   state = ProgressState::replicate;
+  waiting = 0;
   anchored = false;
   next = match + 1;
 }
@@ -91,11 +92,8 @@ void Progress::await_snapshot(Index from) noexcept {
 
 void Progress::heartbeat() noexcept {
   if (state == ProgressState::snapshot) return;
-  if (state == ProgressState::probe) {
-    if (waiting > 0 && !mutant_active(Mutant::probe_never_retried)) --waiting;
-  } else if (!window.empty() && match == match_at_heartbeat) {
-    verify = true;
-  }
+  if (waiting > 0 && !mutant_active(Mutant::probe_never_retried)) --waiting;
+  if (!window.empty() && match == match_at_heartbeat) verify = true;
   match_at_heartbeat = match;
 }
 

@@ -9,7 +9,7 @@
 //     ^     one message at a time, `next` is a       |  pipelined within the window
 //     |     guess; retried at every heartbeat        |
 //     +----------------------------------------------+
-//            refused, link changed, entries left the memory
+//            refused, link changed, entries purged
 //
 // A value. Bounds: Tuning.window_bytes, Tuning.window_appends.
 #pragma once
@@ -31,8 +31,8 @@ struct InFlight {
 struct Progress {
   PeerId peer;
   ProgressState state = ProgressState::probe;
-  // probe: one is under way, or nothing new came; so many heartbeats leave before it counts as
-  // lost.
+  // A probe, or in replicate a read of the log, is under way: so many heartbeats leave before it
+  // counts as lost.
   std::uint32_t waiting = 0;
   bool verify = false;    // replicate: ask whether what was sent has arrived, with an empty append
   Index match;            // durable at the peer and equal; falls only in roll_back()

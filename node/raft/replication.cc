@@ -114,78 +114,79 @@ void Core::State::replicate() {
 
 void Core::State::replicate_to(Progress& peer) {
   if (peer.state == ProgressState::snapshot) return;
-  // Each turn sends at least one entry or stops.
-  for (std::size_t sent = 0; sent <= limits::window_appends_max; ++sent) {
-    const bool more = peer.state == ProgressState::probe ? probe_once(peer) : send_entries(peer);
-    if (!more) break;
+  if (peer.state == ProgressState::probe) probe_once(peer);
+  // Each round sends at least one entry, and the window is bounded.
+  while (peer.state == ProgressState::replicate && send_entries(peer)) {
   }
   if (std::exchange(peer.verify, false) && peer.state == ProgressState::replicate) {
-    send_append(peer, peer.next - 1);
+    send_append(peer);
   }
   ASPEN_ASSERT(peer.next > peer.match);
 }
 
 // At most one message under way. A guess is checked with an empty append, unless it is that the
-// peer lacks nothing but entries of this term.
-bool Core::State::probe_once(Progress& peer) {
+// peer lacks nothing but entries of this term. The disk is read only for a peer that has answered.
+void Core::State::probe_once(Progress& peer) {
   ASPEN_ASSERT(peer.state == ProgressState::probe);
   ASPEN_ASSERT(peer.window.empty());
-  if (peer.waiting > 0) return false;
+  if (peer.waiting > 0) return;
   peer.waiting = 1;
-  const Index last = log.last().index;
   const bool likely = peer.proven() || peer.next >= blank;
-  if (!likely || peer.next > last) {
-    send_append(peer, peer.next - 1);
-  } else if (peer.next < log.tail_first()) {
-    peer.waiting = 2;  // the log is read for it, which may take longer
-    send_spec(peer);
-  } else {
-    std::uint64_t bytes = 0;
-    send_append(peer, log.batch_end(peer.next, tuning.append_bytes, bytes));
-  }
-  return false;
+  const bool in_memory = peer.next >= log.tail_first() && peer.next <= log.last().index;
+  if (!likely || !in_memory) return send_append(peer);
+  std::uint64_t bytes = 0;
+  send_append(peer, log.copy(peer.next, log.batch_end(peer.next, tuning.append_bytes, bytes)));
 }
 
-// True if something was sent and more may follow.
 bool Core::State::send_entries(Progress& peer) {
   ASPEN_ASSERT(peer.state == ProgressState::replicate);
   if (peer.next > log.last().index || peer.window_full(tuning)) return false;
   if (peer.next < log.tail_first()) {
-    // The driver reads these from the log, one append at a time.
-    if (!peer.window.empty()) return false;
-    ASPEN_ASSERT(peer.proven());
-    peer.state = ProgressState::probe;
-    return true;
+    if (peer.waiting == 0) send_spec(peer);
+    return false;
   }
   std::uint64_t bytes = 0;
   const Index hi = log.batch_end(peer.next, tuning.append_bytes, bytes);
-  send_append(peer, hi);
+  send_append(peer, log.copy(peer.next, hi));
   peer.sent(hi, bytes);
   return true;
 }
 
-// The entries next..hi; none if hi is next - 1.
-void Core::State::send_append(Progress& peer, Index hi) {
+void Core::State::send_append(Progress& peer, std::vector<Entry> entries) {
   const Index prev = peer.next - 1;
+  const Index hi = prev + entries.size();
   const std::optional<Term> prev_term = log.term_at(prev);
   ASPEN_ASSERT(prev_term.has_value());
-  ASPEN_ASSERT(hi >= prev);
-  send(peer.peer, Append{term(), {*prev_term, prev}, log.copy(peer.next, hi), commit, peer.epoch},
+  ASPEN_ASSERT(entries.empty() || log.term_at(hi) == entries.back().id.term);
+  send(peer.peer, Append{term(), {*prev_term, prev}, std::move(entries), commit, peer.epoch},
        IoId());
   const Index verified_by_it = peer.state == ProgressState::replicate ? hi : peer.match;
   peer.told_commit = std::max(peer.told_commit, std::min(commit, verified_by_it));
 }
 
+// One read at a time, and the next as soon as this one is sent: the appends fill the same window as
+// those from memory, so the peer syncs many of them at once.
 void Core::State::send_spec(Progress& peer) {
-  const LogId prev{log.term_at(peer.next - 1).value_or(Term()), peer.next - 1};
-  const Index asked = prev.index + limits::append_spec_entries_max;
-  const Index hi = std::min(asked, log.tail_first() - 1);
-  ASPEN_ASSERT(prev.index >= log.purged().index);
-  ASPEN_ASSERT(hi > prev.index);
-  ASPEN_ASSERT(hi <= disk.stable());
-  const Term term_hi = log.term_at(hi).value_or(Term());
-  sends.push_back(Send{
-      peer.peer, AppendSpec{term(), prev, peer.next, hi, term_hi, commit, peer.epoch}, IoId()});
+  const Index hi = std::min(peer.next - 1 + limits::append_entries_max, log.tail_first() - 1);
+  ASPEN_ASSERT(peer.next > log.purged().index);
+  ASPEN_ASSERT(peer.next <= hi && hi <= disk.stable());
+  peer.waiting = 2;  // a read may take longer than one heartbeat interval
+  sends.push_back(Send{peer.peer, AppendSpec{term(), peer.next, hi, peer.epoch}, IoId()});
+}
+
+// Safety: a leader never truncates its log, and a purge of `next` starts a new stream. So entries
+// that were read in this term and for this stream are still those of the log.
+void Core::State::on(EntriesRead& read) {
+  ASPEN_ASSERT(!read.entries.empty() && read.entries.front().id.index == read.spec.lo);
+  const bool same_term = role == RoleState::leader && read.spec.term == term();
+  Progress* const peer = same_term ? find_peer(read.to.id) : nullptr;
+  if (peer == nullptr || peer->epoch != read.spec.epoch || peer->next != read.spec.lo) return;
+  ASPEN_ASSERT(peer->state == ProgressState::replicate);
+  const Index hi = read.entries.back().id.index;
+  std::uint64_t bytes = 0;
+  for (const Entry& entry : read.entries) bytes += entry.size_bytes();
+  send_append(*peer, std::move(read.entries));
+  peer->sent(hi, bytes);
 }
 
 void Core::State::send_heartbeat(Progress& peer) {
@@ -203,16 +204,6 @@ void Core::State::send_commit(Progress& peer) {
   ASPEN_ASSERT(known > peer.told_commit);
   send(peer.peer, Heartbeat{term(), known, ReadId(), Epoch(), held}, IoId());
   peer.told_commit = known;
-}
-
-bool Core::State::wants(const PeerId& to, const AppendSpec& spec) const noexcept {
-  if (role != RoleState::leader || spec.term != term()) return false;
-  for (const Progress& peer : peers) {
-    if (peer.peer.id != to.id) continue;
-    return peer.epoch == spec.epoch && peer.state == ProgressState::probe && peer.next == spec.lo &&
-           log.term_at(spec.hi) == spec.term_hi;
-  }
-  return false;
 }
 
 Progress* Core::State::replying_peer(const PeerId& from, Term reply_term) {

@@ -242,16 +242,18 @@ struct Core::State {
   // Gives every peer what it lacks, as far as its window allows.
   void replicate();
   void replicate_to(Progress& peer);
-  // One message to find out where the peer's log agrees. Both give whether more may follow.
-  bool probe_once(Progress& peer);
+  // One message to find out where the peer's log agrees.
+  void probe_once(Progress& peer);
+  // True if something was sent and more may follow.
   bool send_entries(Progress& peer);
-  void send_append(Progress& peer, Index hi);
+  // The entries from `next` on, or none.
+  void send_append(Progress& peer, std::vector<Entry> entries = {});
   // Has the driver read entries that are not in memory any more.
   void send_spec(Progress& peer);
+  void on(EntriesRead& read);
   void send_heartbeat(Progress& peer);
   // Tells how far it may apply. Nobody waits for an answer.
   void send_commit(Progress& peer);
-  [[nodiscard]] bool wants(const PeerId& to, const AppendSpec& spec) const noexcept;
   // The peer whose reply is about this leadership; null if the reply is not. Follows a newer term.
   [[nodiscard]] Progress* replying_peer(const PeerId& from, Term reply_term);
   void on_message(const PeerId& from, const AppendReply& m);

@@ -97,8 +97,9 @@ void Cluster::turn(std::uint64_t n, std::vector<Input> inputs) {
   const auto waits = [&effects](const Send& send) {
     return effects.io && send.after >= effects.io->id;
   };
+  std::vector<Input> results;  // of the disk
   for (const Send& send : effects.sends) {
-    if (!waits(send)) release(node, send);
+    if (!waits(send)) release(node, send, results);
   }
   apply(node, effects.commit);
   for (const Completion& done : effects.completions) node.completions.push_back(done);
@@ -106,12 +107,14 @@ void Cluster::turn(std::uint64_t n, std::vector<Input> inputs) {
   rollbacks += effects.rollbacks.size();
   node.core->invariants();
   check(node);
-  if (!effects.io) return;
-  write(node, *effects.io);
-  for (const Send& send : effects.sends) {
-    if (waits(send)) release(node, send);
+  if (effects.io) {
+    write(node, *effects.io);
+    for (const Send& send : effects.sends) {
+      if (waits(send)) release(node, send, results);
+    }
+    results.emplace_back(LogDurable{effects.io->id});
   }
-  turn(n, {LogDurable{effects.io->id}});
+  if (!results.empty()) turn(n, std::move(results));
 }
 
 void Cluster::tick_all() {
@@ -141,7 +144,7 @@ void Cluster::apply(Node& node, const CommitRange& range) {
   node.core->step(Applied{node.applied, Index()});
 }
 
-void Cluster::release(Node& node, Send send) {
+void Cluster::release(Node& node, Send send, std::vector<Input>& results) {
   Packet packet{node.self, send.to, Message{}};
   if (auto* message = std::get_if<Message>(&send.what)) {
     packet.message = std::move(*message);
@@ -152,15 +155,15 @@ void Cluster::release(Node& node, Send send) {
     }
   } else {
     const AppendSpec& spec = std::get<AppendSpec>(send.what);
-    Append append{spec.term, spec.prev, {}, spec.commit, spec.epoch};
+    EntriesRead read{send.to, spec, {}};
     std::uint64_t bytes = 0;
     for (Index i = spec.lo; i <= spec.hi; i = i + 1) {
       const Entry& entry = node.log.at(i.value - 1);
       bytes += entry.size_bytes();
-      if (!append.entries.empty() && bytes > node.tuning.append_bytes) break;
-      append.entries.push_back(entry);
+      if (!read.entries.empty() && bytes > node.tuning.append_bytes) break;
+      read.entries.push_back(entry);
     }
-    packet.message = std::move(append);
+    return results.push_back(std::move(read));
   }
   if (passes(packet)) network.push_back(std::move(packet));
 }

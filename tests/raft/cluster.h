@@ -87,7 +87,7 @@ class Cluster {
   void boot(Node& node);
   void write(Node& node, const LogIo& io);
   void apply(Node& node, const CommitRange& range);
-  void release(Node& node, Send send);
+  void release(Node& node, Send send, std::vector<Input>& results);
   void check(const Node& node);
 
   std::vector<Node> nodes_;

@@ -118,20 +118,23 @@ TEST(Follower, Figure7EveryLogIsBroughtIntoLine) {
     ASSERT_EQ(leader.role(), RoleState::leader);
     for (int exchange = 0; exchange < 40 && leader.core.metrics().peers[0].match != Index(11);
          ++exchange) {
-      const auto* spec = leader.spec(2);
-      Append append;
-      if (spec != nullptr) {
-        append = in_stream(spec->epoch, append_of(8, spec->prev, {}));
+      if (const auto* spec = leader.spec(2)) {
+        EntriesRead read{peer_id(2), *spec, {}};
         for (Index at = spec->lo; at <= spec->hi; at = at + 1) {
-          append.entries.push_back(command(leader_terms[at.value - 1], at.value));
+          read.entries.push_back(command(leader_terms[at.value - 1], at.value));
         }
-      } else if (leader.sent<Append>(2) != nullptr) {
-        append = *leader.sent<Append>(2);
-      } else {
+        leader.turn({std::move(read)});
+      }
+      if (leader.sent<Append>(2) == nullptr) {
         leader.ticks(1);
         continue;
       }
-      follower.from(1, append);
+      std::vector<Input> appends;
+      for (const Send& send : leader.out.sends) {
+        if (send.to == peer_id(2))
+          appends.emplace_back(Received{peer_id(1), std::get<Message>(send.what)});
+      }
+      follower.turn(std::move(appends));
       // A refusal comes at once, an acknowledgement with the disk.
       if (follower.sent<AppendReply>(1) == nullptr) follower.durable();
       ASSERT_NE(follower.sent<AppendReply>(1), nullptr);

@@ -187,75 +187,89 @@ TEST(Replication, AStaleRefusalIsIgnored) {
   EXPECT_TRUE(s.out.sends.empty());
 }
 
-// Entries that left the memory are read by the driver, one append at a time; then the pipeline goes
-// on.
-TEST(Replication, EntriesBelowTheTailAreAskedFromTheDriver) {
-  BootState boot = boot_state(3, std::vector<std::uint64_t>(9, 1));
-  Solo s(std::move(boot));
-  s.lead({2});  // the blank entry is 10
-  const Epoch guess = s.sent<Append>(3)->epoch;
-  s.from(3, AppendReply{Term(2), guess, false, Index(4), Term(1)});
-  ASSERT_NE(s.sent<Append>(3), nullptr);
-  EXPECT_TRUE(s.sent<Append>(3)->entries.empty());  // the next guess
-  const Epoch epoch = s.sent<Append>(3)->epoch;
-  s.from(3, AppendReply{Term(2), epoch, true, Index(4), Term()});
-  const AppendSpec* spec = s.spec(3);
-  ASSERT_NE(spec, nullptr);
-  EXPECT_EQ(spec->prev, log_id(1, 4));
-  EXPECT_EQ(spec->lo, Index(5));
-  EXPECT_EQ(spec->hi, Index(9));
-  EXPECT_EQ(spec->term_hi, Term(1));
-  s.propose(7);
-  EXPECT_EQ(appends_to(s, 3), 0U);
-  // The driver may have sent fewer; the rest is asked for.
-  s.from(3, AppendReply{Term(2), epoch, true, Index(7), Term()});
-  ASSERT_NE(s.spec(3), nullptr);
-  EXPECT_EQ(s.spec(3)->lo, Index(8));
-  s.from(3, AppendReply{Term(2), epoch, true, Index(9), Term()});
-  ASSERT_NE(s.sent<Append>(3), nullptr);
-  EXPECT_EQ(s.sent<Append>(3)->entries.size(), 2U);
-}
-
-// A peer whose disk is slow answers, and repeats its answers, before it holds anything new: that
-// must not make the leader send the same entries again, or duplicates would breed duplicates.
-TEST(Replication, AnAnswerWithoutNewsDoesNotRepeatTheEntries) {
-  Solo s(boot_state(3, std::vector<std::uint64_t>(9, 1)));
-  s.lead({2});
-  s.from(3, AppendReply{Term(2), s.sent<Append>(3)->epoch, false, Index(4), Term(1)});
-  const Epoch epoch = s.sent<Append>(3)->epoch;
-  s.from(3, AppendReply{Term(2), epoch, true, Index(4), Term()});
-  ASSERT_NE(s.spec(3), nullptr);
-  for (int copy = 0; copy < 3; ++copy) {
-    s.from(3, AppendReply{Term(2), epoch, true, Index(4), Term()});
-    EXPECT_EQ(s.spec(3), nullptr);
-    EXPECT_EQ(appends_to(s, 3), 0U);
+// Entries 1 to 9 are only on the leader's disk. Node 3 has answered that it holds 1 to 4.
+class CatchUp : public testing::Test {
+ protected:
+  static BootState boot() {
+    BootState state = boot_state(3, std::vector<std::uint64_t>(9, 1));
+    state.tuning.window_appends = 3;
+    return state;
   }
-  // The log is read for it, which may take longer than a heartbeat's interval.
-  s.ticks(small_tuning().heartbeat_ticks);
-  EXPECT_EQ(s.spec(3), nullptr);
-  s.ticks(small_tuning().heartbeat_ticks);
-  ASSERT_NE(s.spec(3), nullptr);
-  EXPECT_EQ(s.spec(3)->lo, Index(5));
+  void SetUp() override {
+    s_.lead({2});  // the blank entry is 10
+    s_.from(3, AppendReply{Term(2), s_.sent<Append>(3)->epoch, false, Index(4), Term(1)});
+    ASSERT_NE(s_.sent<Append>(3), nullptr);
+    epoch_ = s_.sent<Append>(3)->epoch;
+    accept(4);
+    ASSERT_NE(s_.spec(3), nullptr);
+  }
+  void accept(std::uint64_t match) {
+    s_.from(3, AppendReply{Term(2), epoch_, true, Index(match), Term()});
+  }
+  // The driver has read the first entry of `spec`.
+  void read_one(AppendSpec spec) {
+    const Entry entry{LogId{Term(1), spec.lo}, EntryKind::blank, {}};
+    s_.turn({EntriesRead{peer_id(3), spec, {entry}}});
+  }
+
+  Solo s_{boot()};
+  Epoch epoch_;
+};
+
+TEST_F(CatchUp, EntriesFromTheDiskFillTheWindowWithoutAnAcknowledgement) {
+  for (std::uint64_t next = 5; next <= 7; ++next) {
+    ASSERT_NE(s_.spec(3), nullptr);
+    EXPECT_EQ(*s_.spec(3), (AppendSpec{Term(2), Index(next), Index(9), epoch_}));
+    read_one(*s_.spec(3));
+    ASSERT_NE(s_.sent<Append>(3), nullptr);
+    EXPECT_EQ(s_.sent<Append>(3)->prev, log_id(1, next - 1));
+  }
+  EXPECT_EQ(s_.spec(3), nullptr) << "the window is full";
+  accept(7);
+  for (int left = 2; left > 0; --left) {
+    ASSERT_NE(s_.spec(3), nullptr);
+    read_one(*s_.spec(3));
+  }
+  EXPECT_EQ(appends_to(s_, 3), 2U) << "entry 10 follows from memory";
 }
 
-// What the driver read late, for a stream that went on or ended, is not sent.
-TEST(Replication, AReadOfTheLogIsWantedAsLongAsItIsTheNext) {
-  Solo s(boot_state(3, std::vector<std::uint64_t>(9, 1)));
-  s.lead({2});
-  s.from(3, AppendReply{Term(2), s.sent<Append>(3)->epoch, false, Index(4), Term(1), Index(9)});
-  const Epoch epoch = s.sent<Append>(3)->epoch;
-  s.from(3, AppendReply{Term(2), epoch, true, Index(4), Term()});
-  ASSERT_NE(s.spec(3), nullptr);
-  const AppendSpec spec = *s.spec(3);
-  EXPECT_TRUE(s.core.wants(peer_id(3), spec));
-  EXPECT_FALSE(s.core.wants(peer_id(2), spec));
-  s.from(3, AppendReply{Term(2), epoch, true, Index(6), Term()});
-  EXPECT_FALSE(s.core.wants(peer_id(3), spec));
-  ASSERT_NE(s.spec(3), nullptr);
-  const AppendSpec next = *s.spec(3);
-  EXPECT_TRUE(s.core.wants(peer_id(3), next));
-  s.turn({PeerLink{peer_id(3), true}});
-  EXPECT_FALSE(s.core.wants(peer_id(3), next));
+// Otherwise a peer with a slow disk would get the same entries once for each duplicate.
+TEST_F(CatchUp, AnAcknowledgementDoesNotRepeatARead) {
+  read_one(*s_.spec(3));
+  for (const std::uint64_t match : {4U, 4U, 5U}) {
+    accept(match);
+    EXPECT_EQ(s_.spec(3), nullptr);
+    EXPECT_EQ(appends_to(s_, 3), 0U);
+  }
+}
+
+TEST_F(CatchUp, AReadWithoutAResultIsRepeatedAfterTwoHeartbeats) {
+  s_.ticks(small_tuning().heartbeat_ticks);
+  EXPECT_EQ(s_.spec(3), nullptr);
+  s_.ticks(small_tuning().heartbeat_ticks);
+  ASSERT_NE(s_.spec(3), nullptr);
+  EXPECT_EQ(s_.spec(3)->lo, Index(5));
+}
+
+TEST_F(CatchUp, ALateReadIsDropped) {
+  const AppendSpec first = *s_.spec(3);
+  read_one(first);
+  const AppendSpec second = *s_.spec(3);
+  read_one(first);
+  EXPECT_EQ(appends_to(s_, 3), 0U) << "it was sent before";
+  s_.turn({PeerLink{peer_id(3), true}});
+  read_one(second);
+  EXPECT_EQ(appends_to(s_, 3), 0U) << "its stream has ended";
+}
+
+TEST_F(CatchUp, NothingIsReadForAPeerThatDoesNotAnswerItsProbes) {
+  s_.turn({PeerLink{peer_id(3), true}});
+  for (int beat = 0; beat < 2; ++beat) {
+    ASSERT_NE(s_.sent<Append>(3), nullptr);
+    EXPECT_TRUE(s_.sent<Append>(3)->entries.empty());
+    EXPECT_EQ(s_.spec(3), nullptr);
+    s_.ticks(small_tuning().heartbeat_ticks);
+  }
 }
 
 // A disk that hangs: the others commit, and memory stays bounded, by the cap on bytes and by the

@@ -34,7 +34,6 @@ void RaftActor::on(PeerMessage&& message, Context&) noexcept {
   if (!consensus_.core.has_value() || place_.identity.removed) return;
   const Instant now = consensus_.now();
   search_.heard(message.from.id, now);
-  log_reads_.heard(message.from.id);
   if (drops(message)) return;
   if (std::holds_alternative<raft::TimeoutNow>(message.message)) {
     hand_overs_.disks().handed_over(now);
@@ -172,18 +171,9 @@ void RaftActor::on(AppliedUpTo&& message, Context&) noexcept {
 
 void RaftActor::on(LogRead&& message, Context&) noexcept {
   if (!is_current(message.boot)) return;
-  const raft::Core& core = *consensus_.core;
-  // What the core asked for since may carry a newer commit index.
-  const std::optional<raft::AppendSpec> spec = log_reads_.finish(message.to.id, message.spec);
-  if (!spec.has_value() || message.entries.empty()) return;  // the core asks anew
-  // The log may have been truncated or the leadership lost since (node/raft/RULES.md, driver 5).
-  if (!consensus_.leads() || core.soft().term != spec->term) return;
-  const LogId read = message.entries.back().id;
-  if (core.term_at(read.index) != read.term) return;
-  const raft::Append append{spec->term, spec->prev, std::move(message.entries), spec->commit,
-                            spec->epoch};
-  consensus_.casts.push_back(raft_cast(message.to.id, append, Urgency::immediate));
-  log_reads_.sent(message.to.id);
+  log_reads_.finish(message.to.id);
+  if (message.entries.empty()) return;  // the core asks again
+  consensus_.core->step(raft::EntriesRead{message.to, message.spec, std::move(message.entries)});
 }
 
 // ---- a turn
@@ -308,9 +298,9 @@ void RaftActor::log_rollback(const raft::Rollback& rollback) noexcept {
 void RaftActor::send(raft::Send&& each) noexcept {
   if (const auto* spec = std::get_if<raft::AppendSpec>(&each.what)) {
     ASPEN_ASSERT(each.after == raft::IoId());
-    if (!log_reads_.begin(each.to.id, *spec, consensus_.now())) return;
+    if (!log_reads_.begin(each.to.id, consensus_.now())) return;
     const Result<void> asked = children_.log_reader.tell(ReadLog{each.to, *spec});
-    if (!asked) ASPEN_MAYBE(log_reads_.finish(each.to.id, *spec));
+    if (!asked) log_reads_.finish(each.to.id);
     return;
   }
   raft::Message& message = std::get<raft::Message>(each.what);

@@ -2,7 +2,7 @@
 // nothing else to do, so that nothing else delays them.
 //
 // Owner: the RaftActor, on a worker of its own, since the disk blocks it. Bound:
-// log_reads_per_peer_max reads per member, which the RaftActor keeps (log_reads.h).
+// one read per member, which the RaftActor keeps (log_reads.h).
 #pragma once
 
 #include <memory>

@@ -1,39 +1,31 @@
-// Which reads of the log are under way, by member. The core asks again with every heartbeat until a
-// follower answers: the same entries are read once, and sent with what was asked last.
+// Which members a read of the log is under way for. The core asks again every few heartbeats, so a
+// slow disk would otherwise get a queue of reads for the same entries.
 //
-// Owner: the RaftActor. Bounds: members_max members, log_reads_per_peer_max reads each.
+// Owner: the RaftActor. Bound: one read for each member.
 #pragma once
 
+#include <chrono>
 #include <map>
-#include <optional>
-#include <set>
-#include <vector>
 
 #include "node/base/ids.h"
 #include "node/base/time.h"
-#include "node/raft/core.h"
 
 namespace aspen::replica {
 
 class LogReads {
  public:
-  // True if the entries are to be read now: nobody reads them yet, and there is room. Otherwise the
-  // core asks again. A read whose end was not told for long counts as lost.
-  [[nodiscard]] bool begin(NodeId to, const raft::AppendSpec& spec, Instant now);
-  // The read has ended. What was asked for last, or nothing if it was not under way.
-  [[nodiscard]] std::optional<raft::AppendSpec> finish(NodeId to, const raft::AppendSpec& spec);
-  // After a read was sent, none begins until the member is heard. Otherwise copies of the same
-  // entries would fill the link's queue to a paused or slow member.
-  void sent(NodeId to) { unanswered_.insert(to); }
-  void heard(NodeId from) noexcept { unanswered_.erase(from); }
+  // A full mailbox drops the result of a read.
+  static constexpr Duration lost_after = std::chrono::seconds(10);
+
+  // False if a read for this member is under way.
+  [[nodiscard]] bool begin(NodeId to, Instant now) {
+    std::erase_if(begun_, [now](const auto& read) { return now - read.second >= lost_after; });
+    return begun_.try_emplace(to, now).second;
+  }
+  void finish(NodeId to) noexcept { begun_.erase(to); }
 
  private:
-  struct Read {
-    raft::AppendSpec spec;
-    Instant begun;
-  };
-  std::map<NodeId, std::vector<Read>> reads_;
-  std::set<NodeId> unanswered_;
+  std::map<NodeId, Instant> begun_;
 };
 
 }  // namespace aspen::replica

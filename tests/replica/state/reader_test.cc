@@ -129,38 +129,18 @@ TEST_F(ReaderLaw, AScanWhoseDeadlinePassedInTheQueueIsNotExecuted) {
   EXPECT_LE(clock.now(), Instant{} + seconds(3));
 }
 
-raft::AppendSpec spec(std::uint64_t lo, std::uint64_t hi, std::uint64_t commit) {
-  return {Term(2), LogId{Term(1), Index(lo - 1)}, Index(lo), Index(hi), Term(1), Index(commit), {}};
+raft::AppendSpec spec(std::uint64_t lo, std::uint64_t hi) {
+  return {Term(2), Index(lo), Index(hi), {}};
 }
 
-// Goal: what a lagging follower's leader asks for at every heartbeat is read once.
-TEST(LogReads, TheSameEntriesAreReadOnceAndSentWithTheNewestCommitIndex) {
+TEST(LogReads, EachMemberHasOneUnlessItIsLost) {
   LogReads reads;
-  EXPECT_TRUE(reads.begin(NodeId(2), spec(5, 9, 10), Instant{}));
-  EXPECT_FALSE(reads.begin(NodeId(2), spec(5, 9, 20), Instant{}));
-  EXPECT_TRUE(reads.begin(NodeId(2), spec(10, 19, 20), Instant{}));
-  EXPECT_TRUE(reads.begin(NodeId(3), spec(5, 9, 20), Instant{}));
-  EXPECT_EQ(reads.finish(NodeId(2), spec(5, 9, 10)), spec(5, 9, 20));
-  EXPECT_EQ(reads.finish(NodeId(2), spec(5, 9, 10)), std::nullopt);
-  EXPECT_TRUE(reads.begin(NodeId(2), spec(5, 9, 30), Instant{}));
-}
-
-TEST(LogReads, ASilentMemberGetsNoSecondCopy) {
-  LogReads reads;
-  reads.sent(NodeId(2));
-  EXPECT_FALSE(reads.begin(NodeId(2), spec(5, 9, 10), Instant{}));
-  EXPECT_TRUE(reads.begin(NodeId(3), spec(5, 9, 10), Instant{}));
-  reads.heard(NodeId(2));
-  EXPECT_TRUE(reads.begin(NodeId(2), spec(5, 9, 10), Instant{}));
-}
-
-TEST(LogReads, AreBoundedAndALostOneIsForgotten) {
-  LogReads reads;
-  for (std::uint64_t i = 1; i <= limits::log_reads_per_peer_max; ++i) {
-    EXPECT_TRUE(reads.begin(NodeId(2), spec(i, i, 1), Instant{}));
-  }
-  EXPECT_FALSE(reads.begin(NodeId(2), spec(1000, 1000, 1), Instant{}));
-  EXPECT_TRUE(reads.begin(NodeId(2), spec(1000, 1000, 1), Instant{} + seconds(60)));
+  EXPECT_TRUE(reads.begin(NodeId(2), Instant{}));
+  EXPECT_FALSE(reads.begin(NodeId(2), Instant{}));
+  EXPECT_TRUE(reads.begin(NodeId(3), Instant{}));
+  reads.finish(NodeId(2));
+  EXPECT_TRUE(reads.begin(NodeId(2), Instant{}));
+  EXPECT_TRUE(reads.begin(NodeId(3), Instant{} + LogReads::lost_after));
 }
 
 TEST(LogReader, AnswersWithWhatIsThereAndWithNothingIfThatIsGone) {
@@ -176,14 +156,14 @@ TEST(LogReader, AnswersWithWhatIsThereAndWithNothingIfThatIsGone) {
   told(log->append(batch));
   const auto reader = system.spawn<LogReader>({}, LogReader::Parts{log, raft, 7, fatal}).value();
   const PeerId to{NodeId(2), {}};
-  told(reader.tell(ReadLog{to, spec(5, 9, 1)}));
-  told(reader.tell(ReadLog{to, spec(8, 12, 1)}));
+  told(reader.tell(ReadLog{to, spec(5, 9)}));
+  told(reader.tell(ReadLog{to, spec(8, 12)}));
   system.run_until_idle();
   ASSERT_EQ(noted.read.size(), 2U);
   EXPECT_EQ(noted.read[0].entries.size(), 5U);
   EXPECT_EQ(noted.read[0].boot, 7U);
   EXPECT_TRUE(noted.read[1].entries.empty());
-  EXPECT_EQ(noted.read[1].spec, spec(8, 12, 1));
+  EXPECT_EQ(noted.read[1].spec, spec(8, 12));
   EXPECT_TRUE(fatal.errors.empty());
 }
 
@@ -199,7 +179,7 @@ TEST(LogReader, AReadThatFindsDamageEndsTheProcess) {
     const auto log =
         std::make_shared<FaultyLog>(std::make_shared<contract::MemoryLogStore>(), faults);
     const auto reader = system.spawn<LogReader>({}, LogReader::Parts{log, raft, 7, fatal}).value();
-    told(reader.tell(ReadLog{PeerId{NodeId(2), {}}, spec(5, 9, 1)}));
+    told(reader.tell(ReadLog{PeerId{NodeId(2), {}}, spec(5, 9)}));
     system.run_until_idle();
     ASSERT_EQ(fatal.errors.size(), 1U);
     EXPECT_EQ(fatal.errors[0].code, code);

@@ -412,24 +412,23 @@ void Replica::dispatch_send(raft::Send& send) {
     return world_.send(node_, send.to, std::move(*message));
   }
   const auto& spec = std::get<raft::AppendSpec>(send.what);
-  ASPEN_ASSERT(spec.lo <= spec.hi && spec.prev.index + 1 == spec.lo);
-  if (!dice_.ppm(world_.plan().driver.append_late_ppm)) return send_append(send.to, spec);
-  schedule(dice_.exponential(2 * tick_period_) + 1,
-           [this, to = send.to, spec] { send_append(to, spec); });
+  ASPEN_ASSERT(spec.lo <= spec.hi);
+  const bool late = dice_.ppm(world_.plan().driver.append_late_ppm);
+  schedule((late ? dice_.exponential(2 * tick_period_) : 0) + 1,
+           [this, to = send.to, spec] { read_entries(to, spec); });
 }
 
-void Replica::send_append(const PeerId& to, const raft::AppendSpec& spec) {
+// Whatever the log holds by now: the core must tell whether it is still wanted.
+void Replica::read_entries(const PeerId& to, const raft::AppendSpec& spec) {
   const LogImage& log = disk_.view();
-  if (paused_ || !core_->wants(to, spec)) return;
-  if (log.term_at(spec.hi) != spec.term_hi || spec.lo <= log.purged().index) return;
-  raft::Append append{spec.term, spec.prev, {}, spec.commit, spec.epoch};
-  // The driver sends as many as it likes, at least one.
+  if (!log.term_at(spec.hi) || spec.lo <= log.purged().index) return;
+  raft::EntriesRead read{to, spec, {}};
+  // The driver reads as many as it likes, at least one.
   std::uint64_t count = distance(spec.lo, spec.hi) + 1;
   if (dice_.ppm(world_.plan().driver.append_short_ppm)) count = dice_.between(1, count);
-  append.entries.reserve(count);
-  for (Index i = spec.lo; i < spec.lo + count; i = i + 1)
-    append.entries.push_back(log.at(i)->entry);
-  world_.send(node_, to, std::move(append));
+  read.entries.reserve(count);
+  for (Index i = spec.lo; i < spec.lo + count; i = i + 1) read.entries.push_back(log.at(i)->entry);
+  enqueue(Lane::disk, std::move(read));
 }
 
 }  // namespace aspen::sim::core

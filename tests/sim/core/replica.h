@@ -109,7 +109,7 @@ class Replica {
   void on_disk_done();
   void on_durable(raft::IoId io);
   void dispatch_send(raft::Send& send);
-  void send_append(const PeerId& to, const raft::AppendSpec& spec);
+  void read_entries(const PeerId& to, const raft::AppendSpec& spec);
   void on_commit(const raft::CommitRange& range);
   void start_apply();
   void on_apply_done();
