@@ -96,6 +96,7 @@ void RaftActor::on(IdentityDoubted&& message, Context&) noexcept {
 
 void RaftActor::on(MembershipDoubted&& message, Context&) noexcept {
   search_.refused(std::move(message.reason), consensus_.now());
+  update_serving();
 }
 
 void RaftActor::on(MemberFound&& message, Context&) noexcept {
@@ -158,6 +159,7 @@ void RaftActor::on(AppliedUpTo&& message, Context&) noexcept {
     ASPEN_MAYBE(children_.auditor.tell(AuditNow{}).has_value());
   }
   reads_.freshness().applied(message.applied);
+  update_serving();
   consensus_.core->step(raft::Applied{message.applied, message.durable});
   // A new leader refuses lease requests until it has applied the first entry of its term.
   const Term term = consensus_.core->term_at(message.applied).value_or(applied_term_);
@@ -212,6 +214,7 @@ void RaftActor::batch_end(Context& context) noexcept {
     if (!consensus_.asked) break;
   }
   hand_overs_.note_others();
+  update_serving();
   schedule_held(context);
 }
 
@@ -420,6 +423,7 @@ void RaftActor::record_incidents() noexcept {
 void RaftActor::every_tenth_tick() noexcept {
   const Instant now = consensus_.now();
   if (consensus_.core.has_value()) measure_disk();  // first: puts may wait for its result
+  update_serving();
   expire_requests();
   if (roster_.ended(now)) fail_requests(error_removed);
   roster_.expire(now);
@@ -474,15 +478,15 @@ Standing RaftActor::standing() const noexcept {
 
 void RaftActor::publish_policy_status() noexcept {
   const Freshness& freshness = reads_.freshness();
-  const bool empty = place_.identity.joined && feed_.applied() == Index();
-  const bool opened = consensus_.core.has_value() && !empty && !repair_.active();
-  ports_.policy->set_has_state(opened || freshness.caught_up());
+  const bool opened = serving_.log_open && !serving_.blank && !serving_.repairing;
+  ports_.policy->set_has_state(opened || serving_.caught_up);
   const std::optional<Instant> as_of = freshness.as_of();
-  const bool keeps_up = opened && consensus_.soft.leader.value != 0;
-  ports_.policy->confirm_until(keeps_up && as_of ? *as_of + policy_age_max : Instant());
+  const bool confirmed = as_of && serving_.serves(RequestClass::login);
+  ports_.policy->confirm_until(confirmed ? *as_of + policy_age_max : Instant());
 }
 
 void RaftActor::publish_health() noexcept {
+  update_serving();
   publish_policy_status();
   Standing now = standing();
   const NodeId self = place_.identity.self.id;
@@ -491,8 +495,8 @@ void RaftActor::publish_health() noexcept {
   const MemberHealth member{
       .in_service = now.phase == NodePhase::running,
       .leaderless = runs && consensus_.soft.leader.value == 0,
-      .serializable = runs && !repair_.active() && reads_.freshness().caught_up(),
-      .linearizable = now.current && !repair_.active(),
+      .serializable = serving_.serves(RequestClass::local_status_read),
+      .linearizable = now.current && serving_.serves(RequestClass::status_read),
       .learner = own != nullptr && own->role == Role::learner,
       .corrupt = place_.corrupt(),
       .no_space = !without_space().empty() || any_raised(place_.alarms, kv::AlarmKind::no_space),

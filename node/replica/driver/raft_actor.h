@@ -27,6 +27,7 @@
 #include "node/replica/driver/consensus.h"
 #include "node/replica/driver/parked.h"
 #include "node/replica/driver/replica_ports.h"
+#include "node/replica/driver/serving.h"
 #include "node/replica/log/log_reads.h"
 #include "node/replica/members/control_service.h"
 #include "node/replica/members/hand_overs.h"
@@ -143,13 +144,8 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void assign(const Member& member, const wire::Assign& place) noexcept;
 
   // ---- raft_actor_requests.cc
-  // Why no request is taken, whoever would carry it out; and why none that needs a leader.
-  [[nodiscard]] std::optional<Error> refusal(Instant deadline) const noexcept;
-  // The members that this node knows do not know it.
-  [[nodiscard]] bool estranged() const noexcept;
-  // It knows a leader but does not keep up, so its watches would be silent and its requests time
-  // out.
-  [[nodiscard]] bool fallen_behind() const noexcept;
+  void update_serving() noexcept;
+  [[nodiscard]] std::optional<Error> refusal(RequestClass request, Instant deadline) const noexcept;
   void complete(const raft::Completion& completion) noexcept;
   void deliver(ControlService::Answer&& answer) noexcept;
   void route_waiting() noexcept;
@@ -221,7 +217,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void give_up_repair() noexcept;
   void finish_repair(Context& context) noexcept;
   void serve_repair(const PeerId& to, Index at_least) noexcept;
-  // False if the state is sound: then the read is not answered.
+  // False unless the state is being repaired and the read needs none.
   [[nodiscard]] bool answer_without_state(const ReadOperation& operation,
                                           ReadResponder& responder) noexcept;
 
@@ -241,6 +237,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
 
   Place place_;
   Consensus consensus_;
+  Serving serving_;
 
   std::shared_ptr<LogStore> log_;
   std::shared_ptr<DiskBudget> disk_;

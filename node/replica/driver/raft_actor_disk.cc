@@ -189,7 +189,7 @@ std::string RaftActor::space_warning() const {
            "; no write can commit: start the members that are down, or enlarge a full volume";
   }
   if (blocked || admission_.lacks_space(Admission::Source::forwarded)) return text + "; " + refused;
-  if (admission_.lacks_space(Admission::Source::client)) {
+  if (admission_.lacks_space(Admission::Source::local)) {
     return text + "; this member refuses writes, and the others store them";
   }
   return text + "; the other members store the writes";

@@ -60,6 +60,7 @@ void RaftActor::begin_replacement() noexcept {
 }
 
 void RaftActor::stop_serving(const Error& error) noexcept {
+  update_serving();
   ASPEN_MAYBE(children_.watches.tell(EndStreams{WhichStreams::all, error}).has_value());
   if (children_.exporter) ASPEN_MAYBE(children_.exporter.tell(StopSending{}).has_value());
 }
@@ -115,14 +116,14 @@ void RaftActor::serve_repair(const PeerId& to, Index at_least) noexcept {
 // People who look for what is wrong ask the damaged member, too.
 bool RaftActor::answer_without_state(const ReadOperation& operation,
                                      ReadResponder& responder) noexcept {
-  if (!repair_.active()) return false;
+  if (!repair_.active() || place_.identity.removed) return false;
   const ReplyHeader header = place_.header(consensus_.soft.term);
   if (std::holds_alternative<MembersRead>(operation)) {
     responder.reply(ReadReply{header, consensus_.core->config()});
   } else if (std::holds_alternative<AlarmsRead>(operation)) {
     responder.reply(ReadReply{header, kv::AlarmsResponse{feed_.revision(), place_.alarms}});
   } else {
-    responder.fail(place_.unusable_state().value_or(error_corrupt));
+    return false;
   }
   return true;
 }

@@ -9,48 +9,69 @@
 namespace aspen::replica {
 
 namespace {
+
 constexpr Duration own_request_timeout = std::chrono::seconds(5);
+
+RequestClass class_of(const Propose& write) {
+  const Result<kv::CommandTraits> traits =
+      write.traits ? *write.traits : kv::decode_traits(write.request);
+  if (!traits) return RequestClass::put;
+  if (traits->changes_alarms)
+    return write.from_client ? RequestClass::alarm : RequestClass::control;
+  if (!write.from_client) return RequestClass::own_write;
+  return traits->frees_space ? RequestClass::removal : RequestClass::put;
+}
+
+bool reads_data(const ReadOperation& operation) noexcept {
+  return std::holds_alternative<kv::RangeRequest>(operation) ||
+         std::holds_alternative<kv::TxnRequest>(operation) ||
+         std::holds_alternative<LeaseRead>(operation) ||
+         std::holds_alternative<LeasesRead>(operation);
+}
+
 }  // namespace
 
-std::optional<Error> RaftActor::refusal(Instant deadline) const noexcept {
+void RaftActor::update_serving() noexcept {
   const Instant now = consensus_.now();
-  const std::optional<Error> refused = place_.refusal(deadline, now);
-  return refused ? refused : search_.failure(now);
+  const Freshness& freshness = reads_.freshness();
+  const bool open = consensus_.core.has_value();
+  // The clients of a single member have nowhere else to go.
+  const bool has_others = open && consensus_.core->config().members.size() > 1;
+  serving_ = {.no_membership = place_.no_membership(),
+              .log_open = open,
+              .blank = place_.identity.joined && feed_.applied() == Index(),
+              .has_leader = consensus_.soft.leader.value != 0,
+              .search_failure = search_.failure(now),
+              .caught_up = freshness.caught_up(),
+              .outdated = has_others && freshness.outdated_for(now) > options_.election_timeout,
+              .corrupt = place_.corrupt(),
+              .replaces_state = place_.replaces_state,
+              .repairing = repair_.active(),
+              .quorum_has_space = !open || space_.quorum_has_space()};
 }
 
-bool RaftActor::estranged() const noexcept {
-  return search_.failure(consensus_.now()) == error_estranged;
-}
-
-// After an election or a pause, the state gets one election timeout to catch up. The clients of a
-// single member have nowhere else to go, and those of a corrupt one get etcd's error for that.
-bool RaftActor::fallen_behind() const noexcept {
-  return consensus_.soft.leader && consensus_.core->config().members.size() > 1 &&
-         !place_.corrupt() &&
-         reads_.freshness().outdated_for(consensus_.now()) > options_.election_timeout;
+std::optional<Error> RaftActor::refusal(RequestClass request, Instant deadline) const noexcept {
+  const std::optional<Error> refused = serving_.refusal(request);
+  return !refused && deadline <= consensus_.now() ? error_late : refused;
 }
 
 void RaftActor::on(Propose&& message, CommandResponder&& responder, Context&) noexcept {
-  const std::optional<Error> refused = refusal(message.deadline);
+  const std::optional<Error> refused = refusal(class_of(message), message.deadline);
   if (refused) return proposals_.refuse(std::move(responder), *refused);
-  if (message.from_client && fallen_behind()) {
-    // In a full cluster, no other member would accept a write that needs space: admission says so.
-    const Result<kv::CommandTraits> traits = kv::decode_traits(message.request);
-    if (space_.quorum_has_space() || (traits && traits->frees_space))
-      return proposals_.refuse(std::move(responder), error_fallen_behind);
-  }
   proposals_.add(std::move(message), std::move(responder));
 }
 
 void RaftActor::on(RenewLease&& message, Renewals::Responder&& responder, Context&) noexcept {
-  if (const auto refused = refusal(message.deadline)) return responder.fail(*refused);
+  const std::optional<Error> refused = refusal(RequestClass::renewal, message.deadline);
+  if (refused) return responder.fail(*refused);
   renewals_.add(message, std::move(responder));
 }
 
 void RaftActor::on(Read&& message, ReadResponder&& responder, Context&) noexcept {
   if (answer_without_state(message.operation, responder)) return;
-  if (const auto refused = refusal(message.deadline)) return responder.fail(*refused);
-  if (fallen_behind()) return responder.fail(error_fallen_behind);
+  const auto request =
+      reads_data(message.operation) ? RequestClass::read : RequestClass::status_read;
+  if (const auto refused = refusal(request, message.deadline)) return responder.fail(*refused);
   if (auto* lease = std::get_if<LeaseRead>(&message.operation)) {
     lease_clock_.look(consensus_.now(), consensus_.soft.leader.value != 0);
     lease->now_ms = lease_clock_.ms();
@@ -60,22 +81,18 @@ void RaftActor::on(Read&& message, ReadResponder&& responder, Context&) noexcept
 }
 
 void RaftActor::on(LocalRead&& message, ReadResponder&& responder, Context&) noexcept {
-  const std::optional<Error> refused = place_.refusal(message.deadline, consensus_.now());
-  if (refused) return responder.fail(*refused);
   if (answer_without_state(message.operation, responder)) return;
+  const auto request =
+      reads_data(message.operation) ? RequestClass::local_read : RequestClass::local_status_read;
+  if (const auto refused = refusal(request, message.deadline)) return responder.fail(*refused);
   reads_.add_local(std::move(message), std::move(responder));
 }
 
 void RaftActor::on(OpenWatches&& message, actor::Responder<WatchesOpened>&& responder,
                    Context&) noexcept {
-  std::optional<Error> refused = place_.refusal(Instant::never(), consensus_.now());
-  if (!refused && fallen_behind()) refused = error_fallen_behind;
-  if (!refused) refused = reads_.distrusted();
-  if (!refused && (message.needs_leader || estranged()))
-    refused = search_.failure(consensus_.now());
-  const bool leaderless = consensus_.soft.leader.value == 0;
-  if (!refused && message.needs_leader && leaderless) refused = error_no_leader;
-  if (refused) return responder.fail(*refused);
+  const auto request =
+      message.needs_leader ? RequestClass::new_leader_watch : RequestClass::new_watch;
+  if (const auto refused = serving_.refusal(request)) return responder.fail(*refused);
   message.term = consensus_.soft.term;
   if (!children_.applier.tell(TellWatches{})) return responder.fail(error_overloaded);
   const Result<void> sent = children_.watches.request(std::move(message), std::move(responder));
@@ -84,7 +101,7 @@ void RaftActor::on(OpenWatches&& message, actor::Responder<WatchesOpened>&& resp
 
 void RaftActor::on(Control&& message, actor::Responder<ControlAnswer>&& responder,
                    Context&) noexcept {
-  const std::optional<Error> refused = refusal(message.deadline);
+  const std::optional<Error> refused = refusal(RequestClass::control, message.deadline);
   if (refused) return controls_.refuse(std::move(responder), *refused);
   controls_.add(std::move(message), std::move(responder));
 }
@@ -216,14 +233,11 @@ void RaftActor::expire_requests() noexcept {
   proposals_.fail_joining();
   controls_.expire(now);
   if (place_.identity.removed) return fail_waiting(error_removed);  // what the leader refused since
-  if (const std::optional<Error> why = search_.failure(now)) {
-    fail_waiting(*why);
-    // Where the cluster goes on without this node, nothing will happen any more.
-    const EndStreams end{estranged() ? WhichStreams::all : WhichStreams::those_that_need_a_leader,
-                         *why};
-    if (children_.watches) ASPEN_MAYBE(children_.watches.tell(end).has_value());
-  } else if (children_.watches && fallen_behind()) {
-    const EndStreams end{WhichStreams::all, error_fallen_behind};
+  if (const auto why = serving_.search_failure) fail_waiting(*why);
+  if (const auto why = serving_.refusal(RequestClass::open_leader_watch);
+      why && children_.watches) {
+    const bool all = !serving_.serves(RequestClass::open_watch);
+    const EndStreams end{all ? WhichStreams::all : WhichStreams::those_that_need_a_leader, *why};
     ASPEN_MAYBE(children_.watches.tell(end).has_value());
   }
   if (consensus_.soft.leader.value != 0) route_waiting();

@@ -38,18 +38,10 @@ void RaftActor::on(SnapshotEnded&& message, Context&) noexcept {
 
 void RaftActor::on(TakeSnapshot&& message, actor::Responder<SnapshotTaken>&& responder,
                    Context&) noexcept {
-  if (!consensus_.core.has_value()) {
-    return responder.fail(place_.identity.initialised()
-                              ? error_starting
-                              : place_.waiting.value_or(error_uninitialised));
-  }
+  if (const auto why = serving_.refusal(RequestClass::snapshot)) return responder.fail(*why);
   if (!children_.exporter) {
     return responder.fail(Error{Code::unsupported, "this node does not support snapshots"});
   }
-  if (repair_.active()) return responder.fail(place_.unusable_state().value_or(error_corrupt));
-  // Without a majority it may be all that is left of the data.
-  const std::optional<Error> behind = reads_.distrusted();
-  if (behind && !search_.failure(consensus_.now())) return responder.fail(*behind);
   message.at_least = std::max(message.at_least, feed_.applied());
   // If it fails, the responder has answered.
   ASPEN_MAYBE(children_.exporter.request(std::move(message), std::move(responder)).has_value());

@@ -32,13 +32,12 @@ std::optional<Error> Place::unusable_state() const noexcept {
   return corrupt() ? std::optional(error_corrupt) : std::nullopt;
 }
 
-std::optional<Error> Place::refusal(Instant deadline, Instant now) const noexcept {
+std::optional<Error> Place::no_membership() const noexcept {
   if (!identity.initialised()) {
     const bool lost = !doubt.empty() && waiting != error_awaits_switch;
     return lost ? error_disk_lost : waiting.value_or(error_uninitialised);
   }
   if (identity.removed) return error_removed;
-  if (deadline <= now) return error_late;
   return std::nullopt;
 }
 

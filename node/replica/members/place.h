@@ -11,7 +11,6 @@
 #include "node/base/error.h"
 #include "node/base/identity.h"
 #include "node/base/membership.h"
-#include "node/base/time.h"
 #include "node/replica/messages/client.h"
 
 namespace aspen::replica {
@@ -37,8 +36,8 @@ struct Place {
   [[nodiscard]] ReplyHeader header(Term term) const noexcept {
     return {identity.cluster, identity.self.id, 0, term};
   }
-  // Why this node takes no request, whatever it asks for.
-  [[nodiscard]] std::optional<Error> refusal(Instant deadline, Instant now) const noexcept;
+  // Why this node is no member; absent if it is one.
+  [[nodiscard]] std::optional<Error> no_membership() const noexcept;
 };
 
 }  // namespace aspen::replica

@@ -16,10 +16,6 @@ Result<void> Admission::admit(const kv::CommandTraits& traits, std::uint64_t siz
                                          : !parts_.quota.exceeded() && !lacks_space(source);
     if (!fits) return tl::unexpected(error_no_space);
   }
-  // A corrupt member would answer its clients from bad data. A forwarded write is answered by the
-  // healthy member that sent it, and an internal one by nobody. Alarms must be disarmed somewhere.
-  if (source != Source::client || traits.changes_alarms) return {};
-  if (const std::optional<Error> why = parts_.place.unusable_state()) return tl::unexpected(*why);
   return {};
 }
 

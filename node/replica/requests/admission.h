@@ -35,13 +35,12 @@ class Admission {
     const Quota& quota;
     const auth::PolicyBoard& policy;
   };
-  // `internal`: the replica's own writes, such as the lease clock's.
-  enum class Source : std::uint8_t { client, internal, forwarded };
+  enum class Source : std::uint8_t { local, forwarded };
 
   explicit Admission(const Parts& parts) : parts_(parts) {}
 
   // Once on each node that the write passes; on a full disk it reserves the write's log space.
-  // Possible errors: overloaded, no_space, corrupt.
+  // Possible errors: overloaded, no_space.
   [[nodiscard]] Result<void> admit(const kv::CommandTraits& traits, std::uint64_t size_bytes,
                                    Source source) noexcept;
   // On the leader, before each attempt to propose: the members may have changed since admit().

@@ -63,8 +63,7 @@ void Proposals::add(Propose&& message, CommandResponder&& responder) noexcept {
   if (!traits) return refuse(std::move(responder), error_malformed);
   const std::uint64_t bytes = message.request.size();
   if (own_.full(bytes)) return refuse(std::move(responder), error_overloaded);
-  const auto source = responder ? Admission::Source::client : Admission::Source::internal;
-  const Result<void> admitted = parts_.admission.admit(*traits, bytes, source);
+  const Result<void> admitted = parts_.admission.admit(*traits, bytes, Admission::Source::local);
   if (!admitted) return refuse(std::move(responder), admitted.error());
   enter_stage(message.stages, RequestStage::consensus, parts_.consensus.now());
   Proposal proposal{std::move(message.request), *traits, std::move(responder), message.physical,

@@ -6,24 +6,11 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/replica/errors.h"
-#include "node/replica/mutants.h"
 #include "node/replica/requests/request_ids.h"
 #include "node/replica/state/read_size.h"
 #include "node/replica/state/slow_reads.h"
 
 namespace aspen::replica {
-
-namespace {
-
-// Whoever looks for what is wrong with a member is answered by it.
-bool is_of_data(const ReadOperation& operation) noexcept {
-  return std::holds_alternative<kv::RangeRequest>(operation) ||
-         std::holds_alternative<kv::TxnRequest>(operation) ||
-         std::holds_alternative<LeaseRead>(operation) ||
-         std::holds_alternative<LeasesRead>(operation);
-}
-
-}  // namespace
 
 Reads::Reads(Consensus& consensus, const Place& place, Freshness::Memory& freshness, Counter& slow)
     : consensus_(consensus),
@@ -33,8 +20,6 @@ Reads::Reads(Consensus& consensus, const Place& place, Freshness::Memory& freshn
       linearizable_(limits::requests_pending_max, limits::reads_bytes_max) {}
 
 void Reads::add(Read&& message, ReadResponder&& responder) noexcept {
-  const std::optional<Error> unusable = place_.unusable_state();
-  if (unusable && is_of_data(message.operation)) return responder.fail(*unusable);
   const std::uint64_t bytes = size_bytes(message.operation);
   if (linearizable_.full(bytes)) return responder.fail(error_overloaded);
   const Instant deadline = message.deadline;
@@ -47,22 +32,8 @@ void Reads::add(Read&& message, ReadResponder&& responder) noexcept {
 }
 
 void Reads::add_local(LocalRead&& message, ReadResponder&& responder) noexcept {
-  if (const std::optional<Error> why = stale()) return responder.fail(*why);
-  const std::optional<Error> unusable = place_.unusable_state();
-  if (unusable && is_of_data(message.operation)) return responder.fail(*unusable);
   local_.push_back({std::move(message.operation), std::move(responder), message.deadline,
                     std::move(message.caller), std::move(message.client)});
-}
-
-std::optional<Error> Reads::distrusted() const noexcept {
-  const std::optional<Error> unusable = place_.unusable_state();
-  return unusable ? unusable : stale();
-}
-
-std::optional<Error> Reads::stale() const noexcept {
-  if (!consensus_.core.has_value()) return error_starting;
-  if (freshness_.caught_up() || mutant_active(Mutant::stale_state_answers)) return std::nullopt;
-  return consensus_.soft.leader.value == 0 ? error_stale_without_leader : error_stale;
 }
 
 void Reads::route(std::uint64_t number) noexcept {

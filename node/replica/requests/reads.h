@@ -1,13 +1,11 @@
 // Reads of this node's clients on their way to the applier. A linearizable one waits for the index
-// that the leader names. A local one is answered from what this node has applied, if that has
-// caught up with what was committed when the process began.
+// that the leader names. A local one is answered from what this node has applied.
 //
 // Owner: the RaftActor, which sends what is ready to the Applier. Bounds: requests_pending_max,
 // reads_bytes_max.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 #include "node/port/telemetry.h"
@@ -28,8 +26,6 @@ class Reads {
   // Takes it and asks the core, or answers why not.
   void add(Read&& message, ReadResponder&& responder) noexcept;
   void add_local(LocalRead&& message, ReadResponder&& responder) noexcept;
-  // Why this node's own state answers no client: it has not caught up, or others have other data.
-  [[nodiscard]] std::optional<Error> distrusted() const noexcept;
   // Asks the core for what waits for a leader.
   void route_waiting() noexcept;
   // Asks now and then how fresh the state is: a linearizable read for which nobody waits.
@@ -52,7 +48,6 @@ class Reads {
   [[nodiscard]] const Freshness& freshness() const noexcept { return freshness_; }
 
  private:
-  [[nodiscard]] std::optional<Error> stale() const noexcept;
   struct Linearizable {
     ReadOperation operation;
     Instant arrived;

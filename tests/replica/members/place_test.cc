@@ -23,9 +23,9 @@ TEST(Place, AMemberLeavesWithTheConfigurationThatLacksIt) {
 
 TEST(Place, ALostDirectoryIsToldApartFromANewNode) {
   Place place;
-  EXPECT_EQ(place.refusal(Instant{2}, Instant{1}), error_uninitialised);
+  EXPECT_EQ(place.no_membership(), error_uninitialised);
   place.doubt = "the members know another directory";
-  EXPECT_EQ(place.refusal(Instant{2}, Instant{1}), error_disk_lost);
+  EXPECT_EQ(place.no_membership(), error_disk_lost);
 }
 
 }  // namespace

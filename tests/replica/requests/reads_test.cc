@@ -52,9 +52,7 @@ TEST_F(ReadsTest, ALinearizableReadWaitsForTheIndexThatALeaderNames) {
   EXPECT_TRUE(answer.waits()) << "the applier answers it";
 }
 
-TEST_F(ReadsTest, NobodyIsAnsweredFromAStateThatHasNotCaughtUp) {
-  EXPECT_EQ(get_local().error(), error_stale_without_leader.what);
-  memory_.caught_up = true;
+TEST_F(ReadsTest, ALocalReadGoesToTheApplierOnce) {
   const auto answer = get_local();
   EXPECT_TRUE(answer.waits());
   EXPECT_EQ(reads_.take_local().reads.size(), 1U);
@@ -88,9 +86,9 @@ TEST(Reads, AFollowerAsksTheNextLeaderIfAGrantedIndexIsLost) {
   leader_grants(2, Term(2), Index(5));
   EXPECT_EQ(reads.freshness().awaited(), Index(5));
   leader_grants(3, Term(3), Index(2));
-  EXPECT_TRUE(reads.distrusted().has_value());
+  EXPECT_FALSE(reads.freshness().caught_up());
   reads.freshness().applied(Index(2));
-  EXPECT_FALSE(reads.distrusted().has_value());
+  EXPECT_TRUE(reads.freshness().caught_up());
   EXPECT_EQ(reads.freshness().as_of(), pieces.clock.now());
 }
 
