@@ -34,6 +34,7 @@ void RaftActor::on(PeerMessage&& message, Context&) noexcept {
   if (!consensus_.core.has_value() || place_.identity.removed) return;
   const Instant now = consensus_.now();
   search_.heard(message.from.id, now);
+  if (message.from.id == consensus_.soft.leader) lease_clock_.heard_leader(now);
   if (drops(message)) return;
   if (std::holds_alternative<raft::TimeoutNow>(message.message)) {
     hand_overs_.disks().handed_over(now);

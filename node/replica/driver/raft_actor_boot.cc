@@ -59,6 +59,7 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
       disk_(ports.disk),
       space_(consensus_, ports_.memory->space),
       feed_(options.apply_backlog_bytes_max),
+      lease_clock_(options.election_timeout),
       quota_(options.quota_bytes),
       auto_compaction_(options.history),
       retention_({options.log_bytes_max, options.log_bytes_in_transfer_max}),

@@ -125,6 +125,8 @@ void RaftActor::compact_history() noexcept {
 
 void RaftActor::say_lease_time() noexcept {
   const Instant now = consensus_.now();
+  if (consensus_.leads()) lease_clock_.heard_leader(now);
+  lease_clock_.check_progress(now, consensus_.core->last());
   lease_clock_.look(now, consensus_.soft.leader.value != 0);
   if (!lease_clock_.due(now)) return;
   lease_clock_.proposed(now);

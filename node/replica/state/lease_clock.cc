@@ -16,7 +16,7 @@ constexpr Duration proposal_lost_after = std::chrono::seconds(1);
 }  // namespace
 
 void LeaseClock::look(Instant now, bool has_leader) noexcept {
-  const Duration passed = now - looked_at_;
+  const Duration passed = std::min(now, runs_until_) - looked_at_;
   const bool first = looked_at_ == Instant();
   looked_at_ = now;
   if (!first && has_leader && !news_.paused) time_ += std::clamp(passed, Duration(0), look_max);
@@ -24,6 +24,13 @@ void LeaseClock::look(Instant now, bool has_leader) noexcept {
     rests_until_ = now + std::min(rests_per_end * (now - *settled_), rest_max);
   }
   settled_.reset();
+}
+
+// Liveness: each applied entry lets stall_max_ pass, so leases expire however slow the disks are.
+void LeaseClock::check_progress(Instant now, Index last) noexcept {
+  const bool advanced = std::exchange(progress_index_, applied_) != applied_;
+  if (advanced || applied_ >= last) progress_at_ = now;
+  runs_until_ = std::min(progress_at_ + stall_max_, leader_heard_at_ + stall_max_ / 2);
 }
 
 bool LeaseClock::rules() const noexcept {

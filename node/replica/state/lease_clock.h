@@ -6,8 +6,10 @@
 //   - A node that does not lead takes over what it applies, even if that is earlier than its own
 //     time: leases were granted by that.
 //   - A leader says the time only when it has applied all that leaders before it said.
-//   - While there is no leader, no time passes: nobody could renew a lease. Nor does more than
-//     look_max between two looks, whatever paused the process. The wall clock means nothing.
+//   - No time passes while nobody could renew a lease: without a leader, with a leader that has
+//     gone silent, or while entries wait in the log and none is applied.
+//   - No more than look_max passes between two looks, whatever paused the process. The wall clock
+//     means nothing.
 //   - On a standby or a demoted cluster it stands at the time of the state.
 //
 // Owner: the RaftActor, which looks at it with every tick, and before it says the time.
@@ -39,7 +41,15 @@ class LeaseClock {
   static constexpr int rests_per_end = 6;
   static constexpr Duration rest_max = std::chrono::seconds(1);
 
+  // The clock stops when the log has been stuck for `stall_max`, or the leader silent for half of
+  // it.
+  explicit LeaseClock(Duration stall_max = look_max) noexcept : stall_max_(stall_max) {}
+
   void look(Instant now, bool has_leader) noexcept;
+  // A message from the leader has arrived, or this node leads.
+  void heard_leader(Instant now) noexcept { leader_heard_at_ = now; }
+  // Call it regularly, with the end of this node's log.
+  void check_progress(Instant now, Index last) noexcept;
   // This node leads, and its own first entry is at `first`.
   void lead(Index first) noexcept { leads_from_ = first; }
   void follow() noexcept { leads_from_.reset(); }
@@ -58,6 +68,11 @@ class LeaseClock {
   void proposed(Instant now) noexcept;
 
  private:
+  Duration stall_max_;
+  Instant leader_heard_at_;
+  Instant progress_at_;
+  Index progress_index_;
+  Instant runs_until_ = Instant::never();
   Duration time_{0};
   Instant looked_at_;
   Index applied_;

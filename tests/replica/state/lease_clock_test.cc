@@ -37,6 +37,26 @@ TEST(LeaseClockTest, ItPassesWhileThereIsALeader) {
   EXPECT_EQ(clock.ms(), 6000U);
 }
 
+TEST(LeaseClockTest, ItStopsWhenTheLeaderIsSilentOrTheLogIsStuck) {
+  LeaseClock clock(seconds(1));
+  Duration now{};
+  const auto ms_after_ten_seconds = [&](bool hears_leader, Index last) {
+    for (const Duration end = now + seconds(10); now < end; now += milliseconds(10)) {
+      if (hears_leader) clock.heard_leader(at(now));
+      clock.check_progress(at(now), last);
+      clock.look(at(now), true);
+    }
+    return clock.ms();
+  };
+  EXPECT_EQ(ms_after_ten_seconds(true, Index(0)), 9'990U);
+  EXPECT_EQ(ms_after_ten_seconds(false, Index(0)), 10'490U);
+  EXPECT_EQ(ms_after_ten_seconds(true, Index(5)), 11'490U);
+  clock.applied(Index(1), {});
+  EXPECT_EQ(ms_after_ten_seconds(true, Index(5)), 12'500U);
+  clock.applied(Index(5), {});
+  EXPECT_EQ(ms_after_ten_seconds(true, Index(5)), 22'500U);
+}
+
 TEST(LeaseClockTest, ItStandsStillWhileTheClusterIsNoPrimary) {
   LeaseClock clock;
   clock.lead(Index(1));
@@ -170,7 +190,7 @@ TEST(LeaseClockTest, NoLeaderEndsALeaseEarly) {
       if (dice.below(500) == 0) {  // it starts again, from what was applied
         const std::size_t who = dice.below(3);
         const std::size_t applied = nodes[who].applied;
-        nodes[who] = Node{{}, applied, nodes[who].base + 1};
+        nodes[who] = Node{LeaseClock(), applied, nodes[who].base + 1};
         if (who == leader) nodes[who].clock.lead(Index(log.size() - 1));
       }
       if (!nodes[leader].clock.rules() || dice.below(20) != 0) continue;

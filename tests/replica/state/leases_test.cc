@@ -125,6 +125,26 @@ TEST_F(Leases, TheFirstGrantWorksWhileAMemberIsDown) {
   must(other(2), kv::LeaseGrantRequest{7, 5});
 }
 
+TEST_F(Leases, TimeStandsStillWhileNothingCommits) {
+  hold(7, 10);
+  for (const auto& node : cluster.nodes) node->disk_latency = seconds(14);
+  const SimNode::Answer stuck = cluster.at(first).put("k", "v", seconds(60));
+  cluster.run_for(seconds(13));
+  ASSERT_FALSE(stuck->has_value());
+  for (const auto& node : cluster.nodes) node->disk_latency = {};
+  EXPECT_EQ(renew(other(1), 7), 10);
+}
+
+TEST_F(Leases, AnAbandonedLeaseExpiresOnDisksThatAreAlwaysSlowAndBusy) {
+  hold(7, 5);
+  for (const auto& node : cluster.nodes) node->disk_latency = seconds(2);
+  for (int round = 0; round < 100 && !says(first, 0); ++round) {
+    ASPEN_MAYBE(cluster.at(first).put("k", "v", seconds(60)) != nullptr);
+    cluster.run_for(milliseconds(300));
+  }
+  EXPECT_TRUE(says(first, 0));
+}
+
 TEST_F(Leases, NobodyLosesALeaseThatCouldNotBeRenewed) {
   hold(7, 10);
   cluster.run_for(seconds(2));
