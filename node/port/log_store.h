@@ -102,6 +102,8 @@ class LogStore {
   // Writes a batch behind all former ones; not yet durable. Either all of it is written or none.
   // Possible errors: no_space (nothing was written, reads and batches without entries still work:
   // a segment is held in reserve for those), io_error (the store is poisoned: end the process).
+  // On a full copy-on-write file system, no_space may leave a prefix of the batch, as a crash may.
+  // Then every write fails so until the store is opened again.
   [[nodiscard]] virtual Result<void> append(const LogBatch& batch) = 0;
 
   // Makes all appended batches durable, then calls `done` once: from inside the call or later, on

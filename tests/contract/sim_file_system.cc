@@ -89,9 +89,10 @@ class SimFile final : public File {
     bytes.reserve(size);
     for (const std::string_view part : parts) bytes += part;
     const std::uint64_t end = offset + bytes.size();
-    if (end > inode_->now.size() && !files_.fits(inode_, end - inode_->now.size())) {
+    const bool fits = end <= inode_->now.size() || files_.fits(inode_, end - inode_->now.size());
+    if (!fits || files_.writes_left_ == 0)
       return fail(Code::no_space, "the simulated disk is full");
-    }
+    --files_.writes_left_;
     overwrite(inode_->now, offset, bytes);
     inode_->pending.push_back({offset, std::move(bytes)});
     return files_.end();

@@ -72,6 +72,8 @@ class SimFileSystem final : public FileSystem {
   void hide_failed_syncs() { hides_failed_syncs_ = true; }
   // All files together may not grow beyond it.
   void set_capacity(std::uint64_t capacity_bytes);
+  // A copy-on-write file system fills up: after so many more writes, every write gives no_space.
+  void refuse_writes_after(std::uint64_t writes) { writes_left_ = writes; }
   // A state store of `state_bytes()` shares the capacity. Files in a directory "*.checkpoint" are
   // hard links to its files: a checkpoint takes space only as far as it is larger than the state.
   void share_with_state(std::function<std::uint64_t()> state_bytes) {
@@ -118,6 +120,7 @@ class SimFileSystem final : public FileSystem {
   std::vector<NameChange> pending_names_;
   std::set<std::string> locked_;
   std::uint64_t capacity_bytes_ = UINT64_MAX / 2;
+  std::uint64_t writes_left_ = UINT64_MAX;
   std::uint64_t operations_ = 0;
   std::uint64_t crash_at_ = 0;
   std::function<void()> crash_told_;

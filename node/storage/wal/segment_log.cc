@@ -12,6 +12,9 @@
 namespace aspen::storage::wal {
 namespace {
 
+constexpr Error error_interrupted{Code::no_space,
+                                  "the disk is full: the log cannot overwrite its own files"};
+
 std::uint64_t margin_of(std::uint64_t segment_bytes) noexcept {
   return std::min(limits::log_margin_bytes, segment_bytes / 4);
 }
@@ -128,13 +131,25 @@ Result<void> SegmentLog::check() const {
   return {};
 }
 
+Result<void> SegmentLog::check_writable() const {
+  if (interrupted_ && !poisoned_) return tl::unexpected(error_interrupted);
+  return check();
+}
+
+// Safety: the files are as a crash in the middle of the write would leave them, and stay so.
+tl::unexpected<Error> SegmentLog::abandon_write(const Error& error) {
+  if (error.code != Code::no_space) return poison(error);
+  interrupted_ = true;
+  return tl::unexpected(error_interrupted);
+}
+
 tl::unexpected<Error> SegmentLog::poison(Error error) {
   poisoned_ = true;
   return fail(Code::io_error, error.what, error.detail);
 }
 
 Result<void> SegmentLog::append(const LogBatch& batch) {
-  if (auto sound = check(); !sound) return sound;
+  if (auto sound = check_writable(); !sound) return sound;
   ASPEN_ASSERT(!batch.hard_state || batch.hard_state->term >= hard_state_.term);
   if (batch.reset) {
     // Segments before the reset will go, and with them the hard state that they hold.
@@ -173,7 +188,7 @@ Result<void> SegmentLog::append_planned(const LogBatch& batch, Index before) {
     }
     if (auto appended = append_chunk(batch, chunk); !appended) {
       // A part of the batch stands in the log, and cannot be taken back.
-      if (&chunk != &planned.chunks.front()) return poison(appended.error());
+      if (&chunk != &planned.chunks.front()) return abandon_write(appended.error());
       return appended;
     }
   }
@@ -257,7 +272,7 @@ Result<void> SegmentLog::write_record(const EncodedRecord& record) {
   // Only file systems that copy on write come here. The refused record must not be found later.
   static constexpr std::string_view zeros{"\0\0\0\0\0\0\0\0", 8};
   if (auto undone = segment.file->write(tail_, std::span(&zeros, 1)); !undone) {
-    return poison(undone.error());
+    return abandon_write(undone.error());
   }
   return written;
 }
@@ -284,10 +299,11 @@ Result<void> SegmentLog::begin_segment(Spare spare) {
   const std::string block = encode_header(header);
   const std::string_view part = block;
   auto done = spare.file->write(0, std::span(&part, 1));
-  if (done) done = spare.file->sync();
-  if (done) done = files_.rename(path(spare.name), path(segment_name(header.generation)));
-  if (done) done = files_.sync_directory(options_.directory);
-  if (!done) return poison(done.error());
+  if (!done) return abandon_write(done.error());
+  if (done = spare.file->sync(); !done) return poison(done.error());
+  done = files_.rename(path(spare.name), path(segment_name(header.generation)));
+  if (!done) return abandon_write(done.error());
+  if (done = files_.sync_directory(options_.directory); !done) return poison(done.error());
   if (!segments_.empty()) write_hint(tail_, header.generation);
   if (options_.watch != nullptr) options_.watch->add(path(segment_name(header.generation)));
   const std::lock_guard lock(mutex_);
@@ -367,7 +383,7 @@ void SegmentLog::sync(std::function<void(Result<void>)> done) {
 // ---- purging
 
 Result<void> SegmentLog::purge(Index through) {
-  if (auto sound = check(); !sound) return sound;
+  if (auto sound = check_writable(); !sound) return sound;
   ASPEN_ASSERT(through <= index_.last());
   std::size_t count = 0;
   while (count + 1 < segments_.size() && index_.last_in(segments_[count].generation) <= through) {
@@ -400,7 +416,7 @@ void SegmentLog::skip_through(Index through) {
 }
 
 Result<void> SegmentLog::record_skip() {
-  if (auto sound = check(); !sound) return sound;
+  if (auto sound = check_writable(); !sound) return sound;
   return write_mark(
       {index_.purged(), segments_.front().generation, hard_state_, index_.config_at_purge()});
 }

@@ -147,6 +147,10 @@ class SegmentLog final : public LogStore {
   [[nodiscard]] Result<void> check() const;
   // Remembers that the store is unusable. Gives `error` back as io_error.
   tl::unexpected<Error> poison(Error error);
+  [[nodiscard]] Result<void> check_writable() const;
+  // For a write that failed and cannot be taken back. After no_space, which a copy-on-write file
+  // system gives even for an overwrite, reads and syncs go on, and writes fail until the next open.
+  tl::unexpected<Error> abandon_write(const Error& error);
 
   [[nodiscard]] Result<std::vector<ReadRun>> plan_read(Index lo, Index hi,
                                                        std::uint64_t bytes_max) const;
@@ -172,6 +176,7 @@ class SegmentLog final : public LogStore {
   std::uint64_t recorded_end_ = header_block_bytes;  // by the hint at the newest segment's end
   std::uint64_t reset_generation_ = 0;               // of a reset that is not durable yet, else 0
   std::vector<std::string> obsolete_;
+  bool interrupted_ = false;  // see abandon_write()
 
   mutable std::atomic<bool> poisoned_ = false;
 

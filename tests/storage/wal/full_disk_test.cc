@@ -79,6 +79,32 @@ TEST(SegmentLogFullDisk, ARefusedBatchLeavesNothingBehind) {
   EXPECT_EQ(log->recovered().hard_state, HardState{});
 }
 
+// The batches span records and segments, so each kind of write is the first to be refused.
+TEST(SegmentLogFullDisk, ACopyOnWriteFileSystemStallsTheLogAtAnyWrite) {
+  for (std::uint64_t writes = 0; writes < 40; ++writes) {
+    SCOPED_TRACE(writes);
+    SimFileSystem files;
+    auto log = open(files, Preparation::in_line);
+    files.refuse_writes_after(writes);
+    Index synced;
+    Result<void> appended;
+    while (appended) {
+      synced = log->last();
+      appended = log->append({{}, {}, make_entries({Term(1), synced + 1}, synced + 20, 1'000)});
+      log->sync([](Result<void> done) { EXPECT_TRUE(done.has_value()); });
+    }
+    EXPECT_EQ(appended.error().code, Code::no_space);
+    EXPECT_EQ(append_entry(*log), Code::no_space);
+    log.reset();
+    const auto while_full = SegmentLog::open(files, simulated_options()).map([](auto&&) {});
+    EXPECT_TRUE(while_full || while_full.error().code == Code::no_space);
+    files.refuse_writes_after(UINT64_MAX);
+    log = open(files, Preparation::in_line);
+    EXPECT_GE(log->last(), synced);
+    EXPECT_EQ(append_entry(*log), Code::ok);
+  }
+}
+
 TEST(SegmentLogFullDisk, RoomMadeByAPurgeIsUsed) {
   SimFileSystem files;
   files.set_capacity(4 * segment);
