@@ -89,6 +89,7 @@ struct CallConnection {
   pipeline::ConnectionLogin login;
   std::shared_ptr<Flow> flow;  // of the last call
   auth::CallerPtr flow_of;     // null: the flow is the connection's own
+  std::size_t refused_streams = 0;
 };
 
 // What the request's headers say.

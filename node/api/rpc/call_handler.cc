@@ -69,9 +69,11 @@ void CallHandler::start_call(std::string_view request) {
   }
   call.requires_leader = metadata("hasleader") == "true";
   const pipeline::Operation& called = route_->operation;
+  const auto from_go = [this] { return metadata("user-agent").value_or("").contains("grpc-go/"); };
   call.go_client =
       (called.effect == pipeline::Effect::any_member_write || called.method == "Authenticate") &&
-      metadata("user-agent").value_or("").find("grpc-go/") != std::string_view::npos;
+      from_go();
+  retries_only_resets_ = called.method == "RangeStream" && from_go();
   if (const auto* observer = route_->shared.observer; observer != nullptr && observer->traces()) {
     call.trace_parent = observability::parse_traceparent(headers_.find("traceparent").value_or(""));
   }
@@ -96,6 +98,13 @@ bool CallHandler::drops(MessageView response) const noexcept {
   if (!held_.over_budget() || route_->operation.effect != pipeline::Effect::read) return false;
   const std::size_t bytes = size_bytes(response);
   return bytes > MessageBudget::tiny_bytes && bytes <= limits::answer_small_bytes;
+}
+
+// A new client, such as etcdctl, may have no other connection yet, so its second attempt returns
+// here. That one gets the status, which names the reason.
+bool CallHandler::refuses_by_reset(const Status& status) {
+  if (!retries_only_resets_ || status.code != StatusCode::unavailable) return false;
+  return ++static_cast<CallConnection*>(connection_.of_router.get())->refused_streams != 2;
 }
 
 void CallHandler::detach() {

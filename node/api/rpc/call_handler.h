@@ -54,6 +54,8 @@ class CallHandler : public net::http::RequestHandler, protected CallTransport {
   }
   // Whether to refuse a read although it has its response.
   [[nodiscard]] bool drops(MessageView response) const noexcept;
+  // Whether a call that ends so before its first message gets REFUSED_STREAM instead.
+  [[nodiscard]] bool refuses_by_reset(const Status& status);
   // A status that says that the node is stopping also closes the connection.
   void note_end(const Status& status);
 
@@ -70,6 +72,9 @@ class CallHandler : public net::http::RequestHandler, protected CallTransport {
   std::size_t unanswered_ = 0;  // lease renewals whose response is not being written yet
   bool wanted_ = false;         // the call waits for a request
   bool request_complete_ = false;
+  // etcd's Go client retries no RangeStream, but grpc-go repeats a call once, at the next endpoint,
+  // whose stream was refused.
+  bool retries_only_resets_ = false;
   bool ended_ = false;  // the response has its end
 };
 

@@ -120,7 +120,11 @@ void GrpcHandler::write(MessageView message) {
 void GrpcHandler::finish(const Status& status, std::optional<MessageView> response) {
   if (response && drops(*response)) return reject(out_of_memory());
   // Without any message the response is trailers only.
-  if (!response_) response_ = {.content_type = grpc_type, .has_body = response.has_value()};
+  if (!response_) {
+    response_ = {.content_type = grpc_type,
+                 .has_body = response.has_value(),
+                 .refused = refuses_by_reset(status)};
+  }
   if (response) begin_message(*response);
   set_trailers(status);
   count_held();

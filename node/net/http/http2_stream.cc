@@ -64,9 +64,11 @@ void Http2Stream::update() {
   const Response* response = handler_->response();
   if (response == nullptr) return;
   // The submissions fail only if the stream is closing, and then nobody waits for them.
-  if (response->aborted) {
+  if (response->aborted || response->refused) {
     response_complete_ = true;
-    ::nghttp2_submit_rst_stream(shared_.session, NGHTTP2_FLAG_NONE, id_, NGHTTP2_INTERNAL_ERROR);
+    ::nghttp2_submit_rst_stream(
+        shared_.session, NGHTTP2_FLAG_NONE, id_,
+        response->refused ? NGHTTP2_REFUSED_STREAM : NGHTTP2_INTERNAL_ERROR);
   } else if (!std::exchange(headers_sent_, true)) {
     submit_headers(*response);
   } else if (response->streaming && !response->trailers.empty()) {

@@ -116,6 +116,7 @@ struct Response {
   // HTTP/2 only. Trailers end the response. A streaming one sets them when its body has been taken.
   std::vector<std::pair<std::string, std::string>> trailers{};
   bool aborted = false;  // HTTP/2 only: the body breaks off, and the stream is reset
+  bool refused = false;  // HTTP/2 only: a reset tells the client that the request had no effect
 };
 
 // The next bytes of a response body. None, and not the last: the handler notifies when there are.

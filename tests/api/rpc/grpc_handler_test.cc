@@ -47,6 +47,26 @@ TEST_F(SessionTest, ACallIsAnsweredWhereverItsBytesAreCut) {
   EXPECT_EQ(keys.size(), 3U);
 }
 
+TEST_F(SessionTest, AnUnavailableMemberResetsTheRangeStreamOfAGoClient) {
+  const auto refused_by = [this](const Error& error, const std::string& agent) {
+    service.on_range_part = [error](const auto&, const auto&, const auto& done) {
+      done(refusal<kv::RangeResponse>(error));
+    };
+    const std::int32_t stream = client->ask("/etcdserverpb.KV/RangeStream", range_request("k"),
+                                            true, {{"user-agent", agent}});
+    exchange();
+    return answer(stream);
+  };
+  EXPECT_EQ(refused_by(replica::error_no_leader, "grpc-go/1.85.0").reset, NGHTTP2_REFUSED_STREAM);
+  EXPECT_EQ(refused_by(replica::error_no_leader, "grpc-go/1.85.0").status(), "14") << "its retry";
+  for (const Error& error :
+       {replica::error_disk_lost, replica::error_no_leader, replica::error_stale}) {
+    EXPECT_EQ(refused_by(error, "grpc-go/1.85.0").reset, NGHTTP2_REFUSED_STREAM) << error.what;
+    EXPECT_EQ(refused_by(error, "grpc-java/1.70.0").status(), "14") << error.what;
+  }
+  EXPECT_EQ(refused_by(auth::errors::permission_denied, "grpc-go/1.85.0").status(), "7");
+}
+
 TEST_F(SessionTest, ARefusalIsOneHeadWithItsTextEscaped) {
   service.on_range = [](auto, auto, auto done) {
     done(refusal<kv::RangeResponse>({Code::invalid_argument, "etcdserver: 100% wr\xc3\xb6ng"}));
