@@ -45,6 +45,7 @@ class PlayedCall final : private rpc::CallTransport, private net::http::Executor
   void post(std::function<void()> task) override;
   void read_next() override;
   void write(rpc::MessageView message) override;
+  void write_part(rpc::MessageView part, std::size_t) override { write(part); }
   void finish(const rpc::Status& status, std::optional<rpc::MessageView> response) override;
   void take(rpc::MessageView message);
 

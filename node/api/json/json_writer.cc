@@ -32,7 +32,14 @@ JsonWriter::JsonWriter(const google::protobuf::Descriptor& type, std::string_vie
     : input_(message), levels_{Level{&type}} {}
 
 JsonWriter::JsonWriter(const google::protobuf::Descriptor& type, std::span<const Bytes> parts)
-    : input_(std::string_view()), parts_(parts), levels_{Level{&type}} {
+    : JsonWriter(type, std::string_view()) {
+  feed(parts, 0);
+}
+
+void JsonWriter::feed(std::span<const Bytes> parts, std::size_t later_bytes) noexcept {
+  ASPEN_ASSERT(input_.done() && parts_bytes_ == 0);
+  parts_ = parts;
+  later_bytes_ = later_bytes;
   for (const Bytes& part : parts) parts_bytes_ += part.size();
 }
 
@@ -51,7 +58,7 @@ std::string_view JsonWriter::read_bytes() noexcept {
 
 bool JsonWriter::write(std::string& output, std::size_t bytes_max) {
   if (!std::exchange(begun_, true)) output.push_back('{');
-  while (!levels_.empty() && output.size() < bytes_max) {
+  while (!levels_.empty() && output.size() < bytes_max && !awaits_input()) {
     if (!bytes_.empty()) {
       write_bytes(output, bytes_max - output.size());
     } else if (left() > levels_.back().left_at_end) {

@@ -24,7 +24,16 @@ class JsonWriter {
   // Likewise, for a message in parts that each end after a field or after a field's length.
   JsonWriter(const google::protobuf::Descriptor& type, std::span<const Bytes> parts);
 
-  // Appends until `output` has `bytes_max`, or one field more. False: that was all.
+  // Continues the message, which has `later_bytes` more. A call ends after a field of the message.
+  // Precondition: write() was not called yet, or awaits_input().
+  void feed(std::span<const Bytes> parts, std::size_t later_bytes) noexcept;
+  // It has written all that it was given, and needs that no longer.
+  [[nodiscard]] bool awaits_input() const noexcept {
+    return later_bytes_ > 0 && left() == later_bytes_ && bytes_.empty();
+  }
+
+  // Appends until `output` has `bytes_max`, or one field more, or until it awaits input. False:
+  // that was all.
   [[nodiscard]] bool write(std::string& output, std::size_t bytes_max);
 
  private:
@@ -37,7 +46,9 @@ class JsonWriter {
     bool empty = true;
   };
 
-  [[nodiscard]] std::size_t left() const noexcept { return input_.left() + parts_bytes_; }
+  [[nodiscard]] std::size_t left() const noexcept {
+    return input_.left() + parts_bytes_ + later_bytes_;
+  }
   // Goes on to the next part at the end of one.
   [[nodiscard]] Reader& input() noexcept;
   [[nodiscard]] std::string_view read_bytes() noexcept;
@@ -50,7 +61,8 @@ class JsonWriter {
   Reader input_;
   std::span<const Bytes> parts_;  // behind `input_`
   std::size_t parts_bytes_ = 0;
-  std::string_view bytes_;  // the rest of a long field
+  std::size_t later_bytes_ = 0;  // behind `parts_`
+  std::string_view bytes_;       // the rest of a long field
   std::vector<Level> levels_;
   bool begun_ = false;
 };

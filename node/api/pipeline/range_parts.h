@@ -5,7 +5,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -30,7 +29,8 @@ namespace aspen::pipeline {
 // message.
 class WholeRange final : public std::enable_shared_from_this<WholeRange> {
  public:
-  // `read` is called once for each part, with a request for it. Both live as long as this object.
+  // `read` is called once for each part, with a request for it. UnreadPairs keep a copy of it.
+  // It must serve the revision of the first part for as long as it exists.
   using Read = std::function<void(kv::RangeRequest, Done<kv::RangeResponse>)>;
   // Typed pairs are in `rest` of the response.
   enum class Pairs : std::uint8_t { typed, encoded };
@@ -41,13 +41,15 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
   WholeRange& operator=(const WholeRange&) = delete;
 
   // Adds a part, the first one from outside, and asks for the next. Possible errors of `done`:
-  // those of a range; response_too_large: the whole response exceeds the memory budget;
-  // overloaded: others hold the memory.
+  // those of a range; response_too_large: the response exceeds one message, or its typed pairs
+  // exceed the memory budget; overloaded: others hold the memory for typed pairs, or for one part.
   void follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part);
 
  private:
   // A range of one part needs no room.
   [[nodiscard]] Result<void> add(Reply<kv::RangeResponse>& part, bool alone);
+  void only_measure();
+  [[nodiscard]] UnreadPairs unread_pairs() const;
   void fail_step(const Error& error);
   // The last one calls `done`.
   void end_step();
@@ -57,10 +59,16 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
   const Read read_;
   const Done<EncodedRangeResponse> done_;
   std::optional<Reply<EncodedRangeResponse>> whole_;
-  std::deque<std::vector<Bytes>> encoded_;  // its elements stay in place while others are added
+  // Each is shared with the thread that encodes it, which may overlap with later parts.
+  std::vector<std::shared_ptr<std::vector<Bytes>>> encoded_;
+  bool only_measures_ = false;
   std::optional<Error> error_;
   std::atomic<std::size_t> steps_{1};  // parts that are being read or encoded
   std::size_t held_bytes_ = 0;
+  kv::RangeRequest request_;  // of the first part
+  std::size_t total_pairs_ = 0;
+  std::size_t total_bytes_ = 0;
+  std::size_t part_bytes_max_ = 0;
 };
 
 }  // namespace aspen::pipeline

@@ -260,28 +260,28 @@ void ReplicaBackend::dispatch(const EncodedRange& request, const RequestContext&
 
 void ReplicaBackend::read_whole(const kv::RangeRequest& request, WholeRange::Pairs pairs,
                                 const RequestContext& context, Done<EncodedRangeResponse> done) {
-  auto follow = [this, request, pairs, context,
-                 done = std::move(done)](Result<Reply<kv::RangeResponse>>&& first) {
+  const auto snapshot = std::make_shared<replica::KeptSnapshot>();
+  const auto part_of = [](replica::ReadReply& reply) {
+    return take<kv::RangeResponse>(reply.result);
+  };
+  const auth::CallerPtr& caller = context.principal.caller;
+  // Each part has a deadline of its own.
+  const auto read_local = [this, caller, wait = context.client_wait, snapshot, part_of](
+                              kv::RangeRequest range, Done<kv::RangeResponse> on_part) {
+    parts_.raft.ask_from_outside(
+        replica::LocalRead{std::move(range), latest_deadline(), caller, wait, snapshot},
+        replying(std::move(on_part), part_of));
+  };
+  Done<kv::RangeResponse> follow = [this, request, pairs, read_local, done = std::move(done)](
+                                       Result<Reply<kv::RangeResponse>>&& first) {
     if (!first) return done(tl::unexpected<Error>(first.error()));
-    // Each part has a deadline of its own.
-    const auto read_part = [this, principal = context.principal, wait = context.client_wait](
-                               kv::RangeRequest rest, Done<kv::RangeResponse> on_part) {
-      dispatch(RangePart{std::move(rest)},
-               {.deadline = latest_deadline(), .principal = principal, .client_wait = wait},
-               std::move(on_part));
-    };
-    const auto finish = [this, request, pairs, context,
-                         done](Result<Reply<EncodedRangeResponse>>&& whole) {
-      // A read of the newest revision starts again if a compaction overtakes it.
-      const bool overtaken =
-          !whole && whole.error().code == Code::compacted && request.revision <= 0;
-      if (!overtaken || parts_.clock.now() >= context.deadline) return done(std::move(whole));
-      read_whole(request, pairs, context, done);
-    };
-    std::make_shared<WholeRange>(large_answers_, pairs, read_part, finish)
+    std::make_shared<WholeRange>(large_answers_, pairs, read_local, done)
         ->follow(request, std::move(*first));
   };
-  dispatch(RangePart{request}, context, std::move(follow));
+  if (request.serializable) return read_local(request, std::move(follow));
+  parts_.raft.ask_from_outside(
+      replica::Read{request, context.deadline, caller, context.client_wait, snapshot},
+      replying(std::move(follow), part_of));
 }
 
 void ReplicaBackend::dispatch(RangePart&& request, const RequestContext& context,

@@ -55,10 +55,18 @@ struct RangePart {
 };
 
 // Like kv::RangeRequest, for a service that sends the pairs on. They are encoded part by part as
-// they are read, so a large response is in memory once.
+// they are read, so a large response is in memory once. One that would not fit is only measured,
+// and read again at the same revision as its client takes it.
+struct UnreadPairs {
+  std::size_t size_bytes = 0;
+  std::size_t part_bytes_max = 0;
+  // Reads the next part. Precondition: the previous call is done, and bytes are left.
+  std::function<void(Done<std::vector<Bytes>>)> read_part{};
+};
 struct EncodedRangeResponse {
-  std::vector<Bytes> kvs;  // the field of etcd's RangeResponse
-  kv::RangeResponse rest;  // the other fields
+  std::vector<Bytes> kvs;               // the field of etcd's RangeResponse
+  kv::RangeResponse rest;               // the other fields
+  std::optional<UnreadPairs> unread{};  // in place of `kvs`
 };
 struct EncodedRange {
   using Response = EncodedRangeResponse;

@@ -220,33 +220,55 @@ void Call::respond(std::size_t response_bytes, const std::function<Message()>& e
   finish();
 }
 
+// The memory is reserved now, because a refusal in the middle would break the response off.
+void Call::respond_in_parts(const std::shared_ptr<StreamHandler>& handler,
+                            std::size_t response_bytes, std::size_t held_bytes) {
+  std::unique_lock lock(mutex_);
+  if (end_) return;
+  ASPEN_ASSERT(unary_ && held_bytes > 0);
+  if (!route_.shared.responses.take(held_bytes)) {
+    lock.unlock();
+    return end(Error{Code::overloaded}, etcd_status);
+  }
+  route_.metrics.on_sent(response_bytes);
+  parts_budget_bytes_ = held_bytes;
+  unwritten_bytes_ = response_bytes;
+  handler_ = handler;
+  lock.unlock();
+  handler->on_open();
+}
+
+bool Call::budgets_each_message() const noexcept {
+  return !unary_ && route_.operation.service == pipeline::kv_service;
+}
+
 void Call::send(Message message) {
   std::unique_lock lock(mutex_);
   if (end_) return;
-  ASPEN_ASSERT(route_.operation.streams());
-  if (route_.operation.service == pipeline::kv_service) {
-    if (!route_.shared.responses.take(size_bytes(message))) {
-      lock.unlock();
-      return end(Error{Code::overloaded}, etcd_status);
-    }
-    stages_.enter(RequestStage::send, route_.shared.clock.now());
+  ASPEN_ASSERT(route_.operation.streams() || parts_budget_bytes_ > 0);
+  if (budgets_each_message() && !route_.shared.responses.take(size_bytes(message))) {
+    lock.unlock();
+    return end(Error{Code::overloaded}, etcd_status);
   }
+  if (route_.operation.service == pipeline::kv_service)
+    stages_.enter(RequestStage::send, route_.shared.clock.now());
   messages_.push_back(std::move(message));
   if (messages_.size() == 1) write_next();
 }
 
 void Call::drop_message(std::list<Message>::iterator message) {
-  if (route_.operation.service == pipeline::kv_service) {
-    route_.shared.responses.give_back(size_bytes(*message));
-  }
+  if (budgets_each_message()) route_.shared.responses.give_back(size_bytes(*message));
   messages_.erase(message);
 }
 
 void Call::write_next() {
+  if (unary_) unwritten_bytes_ -= size_bytes(messages_.front());
   executor_.post([this, message = &messages_.front()] {
     if (transport_ == nullptr) return written(false);
     writing_ = true;
-    transport_->write(*message);
+    // A slow reader of a response must not keep large requests of others out.
+    if (unary_) route_.shared.requests.give_back(std::exchange(request_bytes_, 0));
+    unary_ ? transport_->write_part(*message, unwritten_bytes_) : transport_->write(*message);
   });
 }
 
@@ -270,7 +292,7 @@ void Call::written(bool ok) {
     }
   }
   if (!ok) return;
-  route_.metrics.on_sent(bytes);
+  if (!unary_) route_.metrics.on_sent(bytes);
   flow_->add(Flow::Total::sent_bytes, bytes);
   streamed_bytes_ += bytes;
   handler_->on_sent();
@@ -291,7 +313,7 @@ void Call::unless_ended(const std::function<void()>& action) {
 void Call::end(const Error& error, const StatusOf& status_of) {
   const std::lock_guard lock(mutex_);
   if (end_) return;
-  ASPEN_ASSERT(error.code != Code::ok || route_.operation.streams());
+  ASPEN_ASSERT(error.code != Code::ok || route_.operation.streams() || parts_budget_bytes_ > 0);
   end_ = error;
   if (error.code != Code::ok) {
     const auto elsewhere = metadata_.go_client ? elsewhere_status(error) : std::nullopt;
@@ -409,8 +431,9 @@ void Call::close() {
   if (response_) route_.shared.responses.give_back(size_bytes(*response_));
   response_.reset();
   flow_.reset();
-  if (unary_) return;
-  route_.shared.streams.remove(*this);
+  if (parts_budget_bytes_ > 0) route_.shared.responses.give_back(parts_budget_bytes_);
+  if (unary_ && parts_budget_bytes_ == 0) return;
+  if (!unary_) route_.shared.streams.remove(*this);
   if (holds_stream_) observer_->on_held(Incident::stream_limit, requester(), -1);
   std::shared_ptr<StreamHandler> handler;
   {

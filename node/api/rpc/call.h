@@ -75,6 +75,9 @@ class CallTransport {
   virtual void read_next() = 0;
   // The message is valid until Call::on_written().
   virtual void write(MessageView message) = 0;
+  // Like write(), for the next part of a unary call's response, which has `later_bytes` more. Each
+  // part ends after a field of the response. A failure after the first one breaks the response off.
+  virtual void write_part(MessageView part, std::size_t later_bytes) = 0;
   // With the response of a unary call, if it succeeded. Both are valid until Call::on_detached().
   virtual void finish(const Status& status, std::optional<MessageView> response) = 0;
   // Breaks off the message that is being written, and detaches.
@@ -144,6 +147,10 @@ class Call final : public std::enable_shared_from_this<Call> {
   // Ends a unary call or a long poll. `encode` makes a response of that size, unless
   // the call has ended or the budget for unread responses is exhausted.
   void respond(std::size_t response_bytes, const std::function<Message()>& encode);
+  // For a unary response that is too large for memory. `handler` sends parts of exactly
+  // `response_bytes` together, holds at most `held_bytes` at a time, and then ends the call.
+  void respond_in_parts(const std::shared_ptr<StreamHandler>& handler, std::size_t response_bytes,
+                        std::size_t held_bytes);
   // Code::ok ends a stream after its messages. An error ends a call at once; only a message that is
   // being written still arrives. `status_of` defaults to the route's.
   void end(const Error& error, const StatusOf& status_of = nullptr);
@@ -174,6 +181,7 @@ class Call final : public std::enable_shared_from_this<Call> {
   void written(bool ok);
   void close();
   void report();
+  [[nodiscard]] bool budgets_each_message() const noexcept;
   // Precondition: the lock is held.
   void drop_message(std::list<Message>::iterator message);
   // Preconditions: the lock is held, and no message is being written.
@@ -213,6 +221,8 @@ class Call final : public std::enable_shared_from_this<Call> {
   std::optional<Error> end_;
   Status status_;
   std::optional<Message> response_;
+  std::size_t parts_budget_bytes_ = 0;  // taken for all parts of a unary response; 0: it has none
+  std::size_t unwritten_bytes_ = 0;     // of these parts
   std::vector<observability::KeyAccess> keys_;
 };
 

@@ -117,8 +117,16 @@ void GrpcHandler::write(MessageView message) {
   notify_();
 }
 
+// Not `streaming`: the call holds a snapshot, so a client that stops reading is cut off.
+void GrpcHandler::write_part(MessageView part, std::size_t later_bytes) {
+  if (!response_) response_ = {.content_type = grpc_type};
+  begin_message(part, later_bytes);
+  notify_();
+}
+
 void GrpcHandler::finish(const Status& status, std::optional<MessageView> response) {
   if (response && drops(*response)) return reject(out_of_memory());
+  if (later_bytes_ > 0) response_->aborted = true;
   // Without any message the response is trailers only.
   if (!response_) {
     response_ = {.content_type = grpc_type,
@@ -162,20 +170,25 @@ void GrpcHandler::on_misdirected() {
   if (waits) call_->end(kv::errors::reconnect_to_primary);
 }
 
-void GrpcHandler::begin_message(MessageView message) {
+void GrpcHandler::begin_message(MessageView message, std::size_t later_bytes) {
   ASPEN_ASSERT(unsent_bytes_ == 0);
   parts_ = message;
-  std::size_t bytes = size_bytes(message);
+  part_sent_ = 0;
+  unsent_bytes_ = size_bytes(message);
+  const bool continues = std::exchange(later_bytes_, later_bytes) > 0;
+  if (continues) return;
+  std::size_t bytes = unsent_bytes_ + later_bytes;
   ASPEN_ASSERT(bytes <= UINT32_MAX);
-  unsent_bytes_ = message_prefix_bytes + bytes;
-  prefix_sent_ = part_sent_ = 0;
+  unsent_bytes_ += message_prefix_bytes;
+  prefix_sent_ = 0;
   for (std::size_t i = message_prefix_bytes; i > 1; bytes >>= 8U) {
     prefix_[--i] = static_cast<char>(bytes & 0xffU);
   }
 }
 
 net::http::BodyChunk GrpcHandler::peek_body(std::size_t bytes_max) {
-  return {std::min(bytes_max, unsent_bytes_), !response_->streaming && unsent_bytes_ <= bytes_max};
+  const bool last = ended_ && !response_->streaming && unsent_bytes_ <= bytes_max;
+  return {std::min(bytes_max, unsent_bytes_), last};
 }
 
 void GrpcHandler::take_body(std::string& output, std::size_t bytes) {
@@ -193,7 +206,7 @@ void GrpcHandler::take_body(std::string& output, std::size_t bytes) {
     parts_ = parts_.subspan(1);
     part_sent_ = 0;
   }
-  if (unsent_bytes_ == 0 && response_->streaming) call_->on_written();
+  if (unsent_bytes_ == 0 && !ended_) call_->on_written();
 }
 
 }  // namespace aspen::rpc

@@ -45,6 +45,7 @@ class GrpcHandler final : public CallHandler {
   }
   void read_next() override;
   void write(MessageView message) override;
+  void write_part(MessageView part, std::size_t later_bytes) override;
   void finish(const Status& status, std::optional<MessageView> response) override;
   void abort(const Status& status) override { reject(status); }
 
@@ -52,7 +53,7 @@ class GrpcHandler final : public CallHandler {
   void start_with_request();
   void deliver();
   void reject(const Status& status);
-  void begin_message(MessageView message);
+  void begin_message(MessageView message, std::size_t later_bytes = 0);
   void set_trailers(const Status& status);
   void count_held();
 
@@ -64,6 +65,7 @@ class GrpcHandler final : public CallHandler {
   MessageView parts_;
   std::size_t part_sent_ = 0;  // of the first
   std::size_t unsent_bytes_ = 0;
+  std::size_t later_bytes_ = 0;  // that its prefix announces, and that are not here yet
 };
 
 }  // namespace aspen::rpc

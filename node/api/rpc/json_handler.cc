@@ -157,6 +157,15 @@ void JsonHandler::write(MessageView message) {
   notify_();
 }
 
+void JsonHandler::write_part(MessageView part, std::size_t later_bytes) {
+  if (!response_) {
+    start_response(200);
+    begin_message({});
+  }
+  writer_->feed(part, later_bytes);
+  notify_();
+}
+
 void JsonHandler::begin_message(MessageView message) {
   writer_.emplace(*route_->schema->output_type(), message);
 }
@@ -185,6 +194,7 @@ void JsonHandler::finish(const Status& status, std::optional<MessageView> respon
 // `status` may be the call's, which detach() releases.
 void JsonHandler::end_response(const Status& status) {
   note_end(status);
+  writer_.reset();  // a response in parts breaks off, and is no valid JSON
   const bool ok = status.code == StatusCode::ok;
   if (!ok) output_.append(streams() ? stream_error_json(status) : error_json(status));
   if (!response_) {
@@ -230,7 +240,7 @@ std::size_t JsonHandler::rendered_ahead_bytes() const noexcept {
 net::http::BodyChunk JsonHandler::peek_body(std::size_t bytes_max) {
   const bool measures = bytes_max == SIZE_MAX && streams();
   const std::size_t wanted = measures ? rendered_ahead_bytes() : bytes_max;
-  if (writer_ && output_.size() - sent_bytes_ < wanted) render(wanted);
+  if (writer_ && !writer_->awaits_input() && output_.size() - sent_bytes_ < wanted) render(wanted);
   const std::size_t left = output_.size() - sent_bytes_;
   // HTTP/1.1 asks for the size of the whole line, and then peeks at it part by part.
   if (measures && writer_) return {left + rest_of_line_bytes(*writer_), false};
@@ -240,11 +250,11 @@ net::http::BodyChunk JsonHandler::peek_body(std::size_t bytes_max) {
 // Only as much text as the client can take, so that a large response is never in memory as a whole.
 void JsonHandler::render(std::size_t bytes_max) {
   output_.erase(0, std::exchange(sent_bytes_, 0));
-  if (writer_->write(output_, bytes_max)) return;
-  writer_.reset();
-  if (!streams()) return;
-  output_.append("}\n");
-  call_->on_written();
+  const bool more = writer_->write(output_, bytes_max);
+  if (more && !writer_->awaits_input()) return;
+  if (!more) writer_.reset();
+  if (streams()) output_.append("}\n");
+  if (!ended_) call_->on_written();
 }
 
 void JsonHandler::take_body(std::string& output, std::size_t bytes) {

@@ -43,6 +43,7 @@ class JsonHandler final : public CallHandler {
   }
   void read_next() override;
   void write(MessageView message) override;
+  void write_part(MessageView part, std::size_t later_bytes) override;
   void finish(const Status& status, std::optional<MessageView> response) override;
   void abort(const Status& status) override { reject(status); }
 

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "node/api/services/key_accesses.h"
+#include "node/api/services/large_range.h"
 #include "node/api/services/range_stream.h"
 #include "node/api/services/services.h"
 #include "node/api/services/watch_handler.h"
@@ -43,6 +44,10 @@ void range(const CallPtr& call, etcdserverpb::RangeRequest& request) {
            etcdserverpb::RangeResponse after;
            after.set_more(reply.body.rest.more);
            after.set_count(reply.body.rest.count);
+           if (reply.body.unread) {
+             return LargeRange::respond(to->shared_from_this(), to_bytes(before),
+                                        std::move(*reply.body.unread), to_bytes(after));
+           }
            rpc::Message message = std::move(reply.body.kvs);
            message.insert(message.begin(), to_bytes(before));
            if (after.ByteSizeLong() > 0) message.push_back(to_bytes(after));

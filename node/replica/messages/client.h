@@ -94,6 +94,14 @@ struct ReadReply {
   ReadResult result;
 };
 
+// The parts of one range share this, one after the other. A part reads the newest state and leaves
+// it here, unless a compaction has passed the range's revision: then it reads the one that is here.
+struct KeptSnapshot {
+  std::shared_ptr<const StateView> state{};
+  ReplyHeader header{};
+  bool outdated = false;
+};
+
 // A linearizable read.
 struct Read {
   using Reply = ReadReply;
@@ -102,6 +110,7 @@ struct Read {
   Instant deadline;
   auth::CallerPtr caller{};
   ClientWait client{};
+  std::shared_ptr<KeptSnapshot> snapshot{};  // only for a range of keys
 };
 // A read of what this node has applied.
 struct LocalRead {
@@ -111,6 +120,7 @@ struct LocalRead {
   Instant deadline;
   auth::CallerPtr caller{};
   ClientWait client{};
+  std::shared_ptr<KeptSnapshot> snapshot{};  // only for a range of keys
 };
 
 // What the replica says of itself; zero before Init.

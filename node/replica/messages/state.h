@@ -30,6 +30,7 @@ struct PendingRead {
   Instant deadline;
   auth::CallerPtr caller{};
   ClientWait client{};
+  std::shared_ptr<KeptSnapshot> snapshot{};
 };
 // Reads to be served when `index` is applied; 0: at once.
 struct ExecuteReads {

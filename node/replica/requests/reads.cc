@@ -26,14 +26,16 @@ void Reads::add(Read&& message, ReadResponder&& responder) noexcept {
   const Instant now = consensus_.now();
   enter_stage(message.client.stages, RequestStage::consensus, now);
   route(linearizable_.add({Linearizable{std::move(message.operation), now, std::move(responder),
-                                        std::move(message.caller), std::move(message.client)},
+                                        std::move(message.caller), std::move(message.client),
+                                        std::move(message.snapshot)},
                            deadline},
                           bytes));
 }
 
 void Reads::add_local(LocalRead&& message, ReadResponder&& responder) noexcept {
   local_.push_back({std::move(message.operation), std::move(responder), message.deadline,
-                    std::move(message.caller), std::move(message.client)});
+                    std::move(message.caller), std::move(message.client),
+                    std::move(message.snapshot)});
 }
 
 void Reads::route(std::uint64_t number) noexcept {
@@ -89,7 +91,8 @@ ExecuteReads Reads::take_granted(const std::vector<raft::ReadGrant>& grants) noe
     freshness_.answers_at(each.index);
     granted.index = std::max(granted.index, each.index);
     granted.reads.push_back({std::move(read.operation), std::move(read.responder),
-                             request->deadline, std::move(read.caller), std::move(read.client)});
+                             request->deadline, std::move(read.caller), std::move(read.client),
+                             std::move(read.snapshot)});
   }
   return granted;
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "node/port/telemetry.h"
@@ -54,6 +55,7 @@ class Reads {
     ReadResponder responder;
     auth::CallerPtr caller;
     ClientWait client;
+    std::shared_ptr<KeptSnapshot> snapshot;
   };
   using Request = LeaderRequests<Linearizable>::Request;
 

@@ -135,8 +135,14 @@ void Applier::delegate(PendingRead&& read, Term term) noexcept {
   // The first of the least busy: a client that reads page after page stays with one reader's cache.
   const auto least = std::ranges::min_element(scans_, {}, &ScanToken::use_count);
   const StateStore& state = parts_.state;
-  ScanRead scan{reads_all(read.operation) ? state.scan_snapshot() : state.snapshot(),
-                std::move(read), header(term), *least};
+  KeptSnapshot own;
+  const std::shared_ptr<KeptSnapshot> kept = read.snapshot;
+  KeptSnapshot& seen = kept != nullptr ? *kept : own;
+  seen.outdated = seen.state != nullptr && std::get<kv::RangeRequest>(read.operation).revision <
+                                               store_->state().compact_revision;
+  if (!seen.outdated)
+    seen = {reads_all(read.operation) ? state.scan_snapshot() : state.snapshot(), header(term)};
+  ScanRead scan{seen.state, std::move(read), seen.header, *least};
   if (store_->auth().policy->enabled()) scan.policy = store_->auth().policy;
   const auto reader = static_cast<std::size_t>(least - scans_.begin());
   const Result<void> sent = parts_.readers[reader].tell(std::move(scan));

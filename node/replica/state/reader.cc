@@ -119,8 +119,11 @@ void Reader::on(ScanRead&& message, Context& context) noexcept {
     if (!asked.client.waits_at(now) || now - start > parts_.turn_max) return error_late;
     return std::nullopt;
   };
+  // An old snapshot says nothing about the counts, or the health, of the present state.
+  const bool present = message.read.snapshot == nullptr || !message.read.snapshot->outdated;
   Result<ReadResult> result =
-      kv::Snapshot::open(std::make_unique<BoundedView>(message.state, halt), &counts_)
+      kv::Snapshot::open(std::make_unique<BoundedView>(message.state, halt),
+                         present ? &counts_ : nullptr)
           .and_then([&](kv::Snapshot&& state) { return read(message, state); });
   if (result && message.hashed.under_way()) {
     ASPEN_ASSERT(!message.hashed.prefix.empty());
@@ -132,7 +135,7 @@ void Reader::on(ScanRead&& message, Context& context) noexcept {
   // The reply may bring the next page at once, which this reader's cache serves best. The next part
   // of small pairs is for another reader, while this thread encodes the present one.
   if (!result || !overlaps_next_part(message.read.operation, *result)) message.token.reset();
-  if (!result) report_if_damage(parts_.state, result.error());
+  if (!result && present) report_if_damage(parts_.state, result.error());
   if (!result) return message.read.responder.fail(result.error());
   message.read.responder.reply(ReadReply{message.header, std::move(*result)});
 }

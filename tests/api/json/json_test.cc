@@ -56,6 +56,27 @@ etcdserverpb::TxnResponse large_answer() {
   return answer;
 }
 
+TEST(JsonWriterTest, AMessageThatArrivesInPartsHasTheSameText) {
+  etcdserverpb::RangeResponse part;
+  part.add_kvs()->set_value(std::string(100, 'v'));
+  etcdserverpb::RangeResponse whole;
+  for (int i = 0; i < 3; ++i) whole.MergeFrom(part);
+  for (const std::size_t step_bytes : {std::size_t{1}, std::size_t{50}, SIZE_MAX}) {
+    JsonWriter writer(*whole.GetDescriptor(), std::string_view());
+    std::string text;
+    for (std::size_t later = 3; later-- > 0;) {
+      const Bytes bytes(part.SerializeAsString());
+      writer.feed({&bytes, 1}, later * bytes.size());
+      for (bool more = true; more && !writer.awaits_input();) {
+        std::string step;
+        more = writer.write(step, step_bytes);
+        text += step;
+      }
+    }
+    EXPECT_EQ(text, json_of(whole)) << step_bytes;
+  }
+}
+
 TEST(JsonWriterTest, WritesWhatIsSetAsEtcdDoes) {
   EXPECT_EQ(json_of(large_answer()),
             R"({"header":{"cluster_id":"18446744073709551615"},"succeeded":true,"responses":[)"

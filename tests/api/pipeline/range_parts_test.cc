@@ -1,4 +1,4 @@
-// Goal: a large range is one answer of one revision, or is refused when there is no room for it.
+// Goal: a large range is one answer of one revision, also if there is no room for it.
 #include "node/api/pipeline/range_parts.h"
 
 #include <gtest/gtest.h>
@@ -31,13 +31,13 @@ kv::RangeRequest everything() {
 class Ranges : public ::testing::Test {
  protected:
   Reply<kv::RangeResponse> part(char key) {
-    kv::RangeResponse response{revision++, {pair(std::string(1, key))}, key < 'e', 1};
+    kv::RangeResponse response{revision++, {pair(std::string(1, key))}, key < last_key, 1};
     return {net::test_header(), std::move(response)};
   }
   void read_all(std::size_t room_bytes, WholeRange::Pairs pairs = WholeRange::Pairs::typed) {
     MemoryBudget room(room_bytes);
     room.charge(others_bytes);
-    const auto read = [this](kv::RangeRequest rest, Done<kv::RangeResponse> done) {
+    const auto read = [this](kv::RangeRequest rest, const Done<kv::RangeResponse>& done) {
       asked.push_back(rest);
       if (failure.code != Code::ok) return done(tl::unexpected<Error>(failure));
       done(part(static_cast<char>(rest.key.front() + 1)));
@@ -49,6 +49,7 @@ class Ranges : public ::testing::Test {
     EXPECT_TRUE(room.take(room_bytes - others_bytes)) << "what was held is given back";
   }
 
+  char last_key = 'e';
   std::size_t others_bytes = 0;
   kv::Revision revision = 7;
   Error failure{Code::ok};
@@ -94,8 +95,38 @@ TEST_F(Ranges, EncodedPairsTakeOnlyTheirSizeOnTheWire) {
             "\x12\x69\x0a\x01"
             "e\x2a\x64" +
                 std::string(100, 'v'));
+}
+
+TEST_F(Ranges, EncodedPairsWithoutRoomAreMeasuredAndReadAgainAtTheSameRevision) {
   read_all(300, WholeRange::Pairs::encoded);
-  EXPECT_EQ(answer.error(), kv::errors::response_too_large);
+  ASSERT_TRUE(answer.has_value() && answer->body.unread.has_value());
+  EXPECT_TRUE(answer->body.kvs.empty());
+  EXPECT_EQ(answer->body.rest.count, 4);
+  const UnreadPairs unread = *answer->body.unread;
+  EXPECT_EQ(unread.size_bytes, 4 * 107U);
+  std::string keys;
+  for (int i = 0; i < 4; ++i) {
+    unread.read_part([&keys](auto&& part) { keys += part.value().body.front().view()[4]; });
+    EXPECT_EQ(asked.back().revision, 7);
+  }
+  EXPECT_EQ(keys, "bcde");
+}
+
+TEST_F(Ranges, EncodedPairsNeedRoomForOnePartBesideOthers) {
+  others_bytes = 9'800;
+  read_all(10'000, WholeRange::Pairs::encoded);
+  EXPECT_EQ(answer.value().body.unread.value().size_bytes, 4 * 107U);
+  others_bytes = 9'900;
+  read_all(10'000, WholeRange::Pairs::encoded);
+  EXPECT_EQ(answer.error().code, Code::overloaded);
+}
+
+TEST_F(Ranges, ASecondReadThatEndsEarlyFails) {
+  read_all(300, WholeRange::Pairs::encoded);
+  last_key = 'b';
+  Code code = Code::ok;
+  answer.value().body.unread->read_part([&code](auto&& part) { code = part.error().code; });
+  EXPECT_EQ(code, Code::corrupt);
 }
 
 TEST_F(Ranges, APartThatFailsFailsTheWhole) {

@@ -60,6 +60,7 @@ class Calls : public ::testing::Test, protected CallTransport {
     messages.emplace_back();
     for (const Bytes& part : message) messages.back().append(part.view());
   }
+  void write_part(MessageView part, std::size_t) override { write(part); }
   void finish(const Status& status, std::optional<MessageView> response) override {
     if (response) write(*response);
     end = status;

@@ -9,6 +9,7 @@ aspen_python_test(monitoring_test LABEL interop EXTENDED NEEDS aspen-node aspenc
 aspen_python_test(watch_header_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(status_revision_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(large_revoke_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(large_range_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(watch_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(lease_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(etcdctl_lock_test LABEL interop NEEDS aspen-node aspenctl)

@@ -37,6 +37,7 @@ class Exchange final : public rpc::CallTransport, public std::enable_shared_from
  private:
   void read_next() override;
   void write(rpc::MessageView message) override;
+  void write_part(rpc::MessageView, std::size_t) override { ASPEN_UNREACHABLE(); }
   void finish(const rpc::Status& status, std::optional<rpc::MessageView> response) override;
 
   // Keeps the order of one direction.
