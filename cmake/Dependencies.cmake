@@ -38,6 +38,11 @@ aspen_need(MODULE Protobuf 3.21 "libprotobuf-dev, protobuf-compiler")
 aspen_need(CONFIG gRPC 1.51 "libgrpc++-dev, protobuf-compiler-grpc")
 aspen_need(CONFIG absl 20220623 libabsl-dev)
 aspen_need(CONFIG RocksDB 7.8 librocksdb-dev)
+if(RocksDB_VERSION VERSION_GREATER_EQUAL 9.4 AND RocksDB_VERSION VERSION_LESS 9.8.1
+   AND NOT RocksDB_VERSION MATCHES "^9\\.(6\\.2|7\\.4)$")
+  string(APPEND aspen_missing "  RocksDB before 9.4 or from 9.8.1 on: ${RocksDB_VERSION} keeps "
+                              "deleted blob files open, so their space is never freed\n")
+endif()
 aspen_need(CONFIG prometheus-cpp 1.0 prometheus-cpp-dev)
 aspen_need(MODULE OpenSSL 3.0 libssl-dev)
 aspen_need(MODULE CURL 7.88 libcurl4-openssl-dev)

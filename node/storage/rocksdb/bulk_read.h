@@ -3,7 +3,7 @@
 // system call, and decompressed into the result.
 //
 // It returns only what it has verified. Absent keys, damage and files that a compaction has removed
-// are left to MultiGet, which also reports the errors.
+// are left to MultiGet, which also reports the errors. The walk always fills the block cache.
 //
 // Any thread. Bound: `bytes_max`, one step of the walk and one read.
 #pragma once

@@ -284,7 +284,8 @@ Status Compactor::move_blobs(std::uint64_t last_file, std::uint64_t live_bytes) 
                                  : database_.SetOptions({{"enable_blob_garbage_collection", "true"},
                                                          {"blob_garbage_collection_age_cutoff",
                                                           std::to_string(std::min(share, 1.0))}});
-    if (status.ok()) status = run(step);
+    // From RocksDB 10 on, the change takes effect although the OPTIONS file cannot be written.
+    if (!step.tables.empty() && (status.ok() || status.IsIOError())) status = run(step);
   }
   database_.SetOptions({{"enable_blob_garbage_collection", "false"}}).PermitUncheckedError();
   return status;

@@ -223,10 +223,10 @@ Result<std::vector<std::optional<std::string>>> DatabaseView::multi_get(
   ASPEN_ASSERT(!keys.empty());
   ::rocksdb::DB* const db = database_->db();
   if (keys.size() == 1 || db == nullptr) return StateView::multi_get(keys.first(1), bytes_max);
-  BlobCache* const cache = options_.fill_cache ? &database_->blob_cache() : nullptr;
-  auto values = options_.snapshot != nullptr
-                    ? bulk_read({*db, *options_.snapshot, cache}, keys, bytes_max)
-                    : std::vector<std::optional<std::string>>(keys.size());
+  auto values =
+      options_.snapshot != nullptr && options_.fill_cache
+          ? bulk_read({*db, *options_.snapshot, &database_->blob_cache()}, keys, bytes_max)
+          : std::vector<std::optional<std::string>>(keys.size());
   std::size_t bytes = 0;
   for (std::size_t i = 0, looked_up = 0; i < keys.size(); ++i) {
     if (!values[i] && i >= looked_up) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdarg>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/utilities/checkpoint.h>
+#include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
 #include <array>
 
@@ -31,6 +33,15 @@
 
 namespace aspen::storage::rocksdb {
 namespace {
+
+// The last parameter of DB::Open(). RocksDB 11 has dropped the form with a raw pointer.
+auto result_in(std::unique_ptr<::rocksdb::DB>& database) {
+#if ROCKSDB_MAJOR >= 10
+  return &database;
+#else
+  return std::out_ptr(database);
+#endif
+}
 
 class NoLog final : public ::rocksdb::Logger {
  public:
@@ -117,7 +128,7 @@ Result<void> RocksdbStateStore::open_live(std::string& finding) {
 Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::string& path,
                                                                    Open mode,
                                                                    std::string& finding) {
-  ::rocksdb::DB* opened = nullptr;
+  std::unique_ptr<::rocksdb::DB> opened;
   const auto stalls = std::make_shared<StalledWrites>();
   ::rocksdb::Options options = settings_->options;
   options.create_if_missing = mode == Open::create;
@@ -126,7 +137,8 @@ Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::st
   ::rocksdb::Status status = verify_manifest(*options.env, path);
   if (status.ok()) {
     // RocksDB names the threads that flush and compact, but not the one that keeps its timers.
-    do_on_thread("rocksdb:timer", [&] { status = ::rocksdb::DB::Open(options, path, &opened); });
+    do_on_thread("rocksdb:timer",
+                 [&] { status = ::rocksdb::DB::Open(options, path, result_in(opened)); });
   }
   if (!status.ok()) {
     finding = status.ToString();
@@ -138,9 +150,8 @@ Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::st
     return tl::unexpected(is_damage(status) ? error_damaged : error_of(status));
   }
   ASPEN_ASSERT(opened != nullptr);
-  auto database =
-      std::make_shared<Database>(std::unique_ptr<::rocksdb::DB>(opened), path, *settings_);
   resize_cache(*settings_, *opened);
+  auto database = std::make_shared<Database>(std::move(opened), path, *settings_);
   database->check_blob_sizes();
   database->start_writing(stalls, *settings_);
   if (is_unverified_copy(*options.env, path)) database->set_unverified_copy(++copies_);
@@ -303,11 +314,10 @@ Result<void> RocksdbStateStore::checkpoint(const std::string& directory) {
 
 Result<std::unique_ptr<StateView>> RocksdbStateStore::view_checkpoint(
     const std::string& directory) const {
-  ::rocksdb::DB* opened = nullptr;
+  std::unique_ptr<::rocksdb::DB> database;
   ::rocksdb::Options options = options_for_checkpoint(*settings_);
   options.info_log = std::make_shared<NoLog>();  // it would be a file among the others
-  const auto status = ::rocksdb::DB::OpenForReadOnly(options, directory, &opened);
-  std::unique_ptr<::rocksdb::DB> database(opened);
+  const auto status = ::rocksdb::DB::OpenForReadOnly(options, directory, result_in(database));
   if (is_damage(status)) return fail(Code::corrupt, "state store: the checkpoint is corrupt");
   if (!status.ok()) return tl::unexpected(error_of(status));
   ASPEN_ASSERT(database != nullptr);

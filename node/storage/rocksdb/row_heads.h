@@ -1,5 +1,6 @@
 // Reads the sizes of rows without reading their values. RocksDB's iterators load, verify and
-// decompress every value in a blob file; this reads only the first bytes of each.
+// decompress every value in a blob file; this reads only the first bytes of each. The table blocks
+// that it passes always enter the block cache.
 //
 // Any thread. Bound: a few thousand rows or a few MiB, and at most 32 rows more.
 #pragma once
