@@ -34,6 +34,7 @@ constexpr std::uint64_t resets_at_once_max = 10'000;
 constexpr std::uint64_t resets_per_second_max = 1'000;
 
 constexpr std::int32_t stream_window_bytes = 1024 * 1024;
+[[maybe_unused]] constexpr std::uint64_t frames_per_window = stream_window_bytes / (16 * 1024);
 constexpr std::int32_t connection_window_bytes = 4 * stream_window_bytes;
 
 constexpr std::size_t frame_head_bytes = 9;
@@ -144,6 +145,11 @@ struct Callbacks {
       ::nghttp2_option_set_no_closed_streams(option, 1);
       ::nghttp2_option_set_stream_reset_rate_limit(option, resets_at_once_max,
                                                    resets_per_second_max);
+#if NGHTTP2_VERSION_NUM >= 0x014300
+      // 1.67 and 1.68 count each DATA frame that was under way for a refused request.
+      ::nghttp2_option_set_glitch_rate_limit(option, resets_at_once_max * frames_per_window,
+                                             resets_per_second_max * frames_per_window);
+#endif
       return option;
     }();
     return made;
