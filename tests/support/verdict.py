@@ -1,5 +1,7 @@
 """How a test script runs and ends. It goes on after a failed check, and its exit status says so."""
+import concurrent.futures
 import contextlib
+import multiprocessing
 import shutil
 import sys
 import time
@@ -58,6 +60,20 @@ def run_cases(cases, *arguments):
     for each in cases:
         with case(each.__name__):
             each(*arguments)
+
+
+def _failures_of(call):
+    failures.clear()
+    run_cases(call[:1], *call[1:])
+    return failures
+
+
+def run_cases_together(calls, at_once):
+    """For cases that mostly wait, and share nothing. Each call is (case, argument...)."""
+    with concurrent.futures.ProcessPoolExecutor(
+            at_once, multiprocessing.get_context("fork")) as pool:
+        for found in list(pool.map(_failures_of, calls)):
+            failures.extend(found)
 
 
 def status():

@@ -14,7 +14,7 @@ from cluster import Cluster, coded, wait_until
 from sites import ALL, demote, follow, leases, promote, status, wait_caught_up
 from standby_location_test import wait_archived, wait_backups
 from switchover_test import archived_moment, switch_over
-from verdict import run_cases, run_main, told
+from verdict import run_cases_together, run_main, told
 
 
 def mark(user):
@@ -423,24 +423,29 @@ def a_damaged_log_hides_no_earlier_lost_write():
 
 
 def main():
-    for writer in ("the primary", "a restarted primary", "a standby"):
-        for writes in ("", "a"):
-            run_cases((a_timeline_excludes_a_successor_that_a_failover_discarded,), writer, writes)
-    for failover in (False, True):
-        run_cases((a_timeline_keeps_its_last_users_without_the_next_journal,), failover)
-    for writes in ("", "ab"):
-        run_cases((the_successor_completes_a_timeline,), writes)
-    run_cases((a_time_in_an_outage_warns_of_undated_changes, revisions_that_a_standby_archived_warn,
-               a_time_just_before_a_write_has_the_changes_since_the_last_one,
-               a_backup_in_the_second_of_the_target_adds_no_later_change,
-               the_successor_fills_a_gap_after_a_switch_back,
-               an_archived_demotion_completes_a_timeline, a_damaged_log_hides_no_earlier_lost_write,
-               the_last_revision_of_a_timeline_has_its_last_users,
-               the_backups_of_a_standby_know_their_timelines,
-               short_lived_leases_and_roles_are_restored, a_point_during_a_move_has_a_closed_prefix,
-               so_it_has_in_a_gap_of_the_journal, a_revision_that_a_move_skipped_warns,
-               a_quiet_change_outlives_restarts_retention_and_damage,
-               a_login_that_only_reads_archives_leases_but_no_users))
+    run_cases_together([
+        (a_time_just_before_a_write_has_the_changes_since_the_last_one,),
+        (a_time_in_an_outage_warns_of_undated_changes,),
+        (a_backup_in_the_second_of_the_target_adds_no_later_change,),
+        *((a_timeline_excludes_a_successor_that_a_failover_discarded, writer, writes)
+          for writer in ("the primary", "a restarted primary", "a standby")
+          for writes in ("", "a")),
+        (a_timeline_keeps_its_last_users_without_the_next_journal, False),
+        (a_timeline_keeps_its_last_users_without_the_next_journal, True),
+        (the_successor_completes_a_timeline, ""),
+        (the_successor_completes_a_timeline, "ab"),
+        (revisions_that_a_standby_archived_warn,),
+        (the_successor_fills_a_gap_after_a_switch_back,),
+        (an_archived_demotion_completes_a_timeline,),
+        (a_damaged_log_hides_no_earlier_lost_write,),
+        (the_last_revision_of_a_timeline_has_its_last_users,),
+        (the_backups_of_a_standby_know_their_timelines,),
+        (short_lived_leases_and_roles_are_restored,),
+        (a_point_during_a_move_has_a_closed_prefix,),
+        (so_it_has_in_a_gap_of_the_journal,),
+        (a_revision_that_a_move_skipped_warns,),
+        (a_quiet_change_outlives_restarts_retention_and_damage,),
+        (a_login_that_only_reads_archives_leases_but_no_users,)], at_once=3)
 
 
 if __name__ == "__main__":
