@@ -21,6 +21,9 @@ inline constexpr Error error_disk_lost{
     "directory, and replace the member if the directory is lost"};
 inline constexpr Error error_starting{Code::unavailable,
                                       "etcdserver: the node is starting, its log is being read"};
+inline constexpr Error error_no_log_space{
+    Code::uninitialised,
+    "etcdserver: this member has no disk space to open its log: ask another one, or free space"};
 inline constexpr Error error_overloaded{Code::overloaded, "etcdserver: too many requests"};
 inline constexpr Error error_no_space{Code::no_space, "etcdserver: mvcc: database space exceeded"};
 inline constexpr Error error_malformed{Code::invalid_argument,

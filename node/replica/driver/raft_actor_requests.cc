@@ -37,17 +37,18 @@ void RaftActor::update_serving() noexcept {
   const bool open = consensus_.core.has_value();
   // The clients of a single member have nowhere else to go.
   const bool has_others = open && consensus_.core->config().members.size() > 1;
-  serving_ = {.no_membership = place_.no_membership(),
-              .log_open = open,
-              .blank = place_.identity.joined && feed_.applied() == Index(),
-              .has_leader = consensus_.soft.leader.value != 0,
-              .search_failure = search_.failure(now),
-              .caught_up = freshness.caught_up(),
-              .outdated = has_others && freshness.outdated_for(now) > options_.election_timeout,
-              .corrupt = place_.corrupt(),
-              .replaces_state = place_.replaces_state,
-              .repairing = repair_.active(),
-              .quorum_has_space = !open || space_.quorum_has_space()};
+  serving_ = {
+      .out_of_service = opening_.waits_for_room ? error_no_log_space : place_.no_membership(),
+      .log_open = open,
+      .blank = place_.identity.joined && feed_.applied() == Index(),
+      .has_leader = consensus_.soft.leader.value != 0,
+      .search_failure = search_.failure(now),
+      .caught_up = freshness.caught_up(),
+      .outdated = has_others && freshness.outdated_for(now) > options_.election_timeout,
+      .corrupt = place_.corrupt(),
+      .replaces_state = place_.replaces_state,
+      .repairing = repair_.active(),
+      .quorum_has_space = !open || space_.quorum_has_space()};
 }
 
 std::optional<Error> RaftActor::refusal(RequestClass request, Instant deadline) const noexcept {

@@ -16,12 +16,12 @@ Refusal when(bool condition, const Error& error) {
   return condition ? Refusal(error) : std::nullopt;
 }
 
-Refusal is_member(const Serving& member) {
-  return member.no_membership;
+Refusal in_service(const Serving& member) {
+  return member.out_of_service;
 }
 
 Refusal has_started(const Serving& member) {
-  return member.log_open ? std::nullopt : Refusal(member.no_membership.value_or(error_starting));
+  return member.log_open ? std::nullopt : Refusal(member.out_of_service.value_or(error_starting));
 }
 
 // During an ordinary election, requests wait.
@@ -80,29 +80,29 @@ std::optional<Error> Serving::refusal(RequestClass request) const noexcept {
   const auto unless = [this](std::initializer_list<Rule> all) { return first_broken(*this, all); };
   switch (request) {
     case RequestClass::put:
-      return unless({is_member, expects_leader, keeps_up_unless_full, has_sound_data});
+      return unless({in_service, expects_leader, keeps_up_unless_full, has_sound_data});
     case RequestClass::removal:
-      return unless({is_member, expects_leader, keeps_up, has_sound_data});
+      return unless({in_service, expects_leader, keeps_up, has_sound_data});
     case RequestClass::alarm:  // a CORRUPT alarm must be disarmed somewhere
-      return unless({is_member, expects_leader, keeps_up});
+      return unless({in_service, expects_leader, keeps_up});
     case RequestClass::renewal:  // the leader answers for a member that is behind
     case RequestClass::own_write:
-      return unless({is_member, expects_leader, has_sound_data});
+      return unless({in_service, expects_leader, has_sound_data});
     case RequestClass::control:
-      return unless({is_member, expects_leader});
+      return unless({in_service, expects_leader});
     case RequestClass::read:
-      return unless({is_member, has_state, expects_leader, keeps_up, has_sound_data});
+      return unless({in_service, has_state, expects_leader, keeps_up, has_sound_data});
     case RequestClass::status_read:
-      return unless({is_member, has_state, expects_leader, keeps_up});
+      return unless({in_service, has_state, expects_leader, keeps_up});
     case RequestClass::local_read:
-      return unless({is_member, has_state, has_started, has_caught_up, has_sound_data});
+      return unless({in_service, has_state, has_started, has_caught_up, has_sound_data});
     case RequestClass::local_status_read:
-      return unless({is_member, has_state, has_started, has_caught_up});
+      return unless({in_service, has_state, has_started, has_caught_up});
     case RequestClass::new_watch:
       return unless(
-          {is_member, keeps_up, has_sound_data, has_started, has_caught_up, is_recognized});
+          {in_service, keeps_up, has_sound_data, has_started, has_caught_up, is_recognized});
     case RequestClass::new_leader_watch:
-      return unless({is_member, keeps_up, has_sound_data, has_started, has_caught_up,
+      return unless({in_service, keeps_up, has_sound_data, has_started, has_caught_up,
                      expects_leader, knows_leader});
     case RequestClass::open_watch:
       return unless({is_recognized, keeps_up});

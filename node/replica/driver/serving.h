@@ -35,7 +35,8 @@ enum class RequestClass : std::uint8_t {
 };
 
 struct Serving {
-  std::optional<Error> no_membership{};  // it has no cluster yet, or was removed
+  // It has no cluster yet, was removed, or has no space to open its log.
+  std::optional<Error> out_of_service{};
   bool log_open = false;
   bool blank = false;  // it has joined, and has applied nothing
   bool has_leader = false;

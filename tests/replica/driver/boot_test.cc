@@ -7,6 +7,7 @@
 #include "node/actors/runtime/thread_system.h"
 #include "node/kv/command.h"
 #include "node/replica/driver/raft_actor.h"
+#include "node/replica/errors.h"
 #include "tests/contract/clocks.h"
 #include "tests/replica/sim_cluster.h"
 
@@ -104,8 +105,10 @@ TEST(Boot, ANodeWithoutRoomForItsLogWaitsForIt) {
   EXPECT_TRUE(node.health.last.live);
   EXPECT_NE(node.health.last.reason.find("no disk space"), std::string::npos);
   ASSERT_TRUE(write->has_value());
-  EXPECT_EQ((*write)->error().code, Code::no_leader);
+  EXPECT_TRUE(certainly_not_applied((*write)->error().code));
+  EXPECT_EQ(node.get_local("key").error(), error_no_log_space);
   node.log_faults.open_full = false;
+  ASSERT_TRUE(cluster.run_until([&] { return node.view().running; }));
   const auto later = node.put("key", "value", seconds(20));
   ASSERT_TRUE(cluster.succeeds(later));
 }

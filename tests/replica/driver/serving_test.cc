@@ -47,10 +47,10 @@ TEST(Serving, EveryStateAnswersEveryClassOfRequest) {
     Serving member;
   } table[] = {
       {"healthy", "...... .... .... ..", healthy_but([](Serving&) {})},
-      {"without a cluster", "UUUUUU UUUU UU.. UU", {.no_membership = error_uninitialised}},
+      {"without a cluster", "UUUUUU UUUU UU.. UU", {.out_of_service = error_uninitialised}},
       {"removed",
        "RRRRRR RRRR RR.. L.",
-       {.no_membership = error_removed, .log_open = true, .caught_up = true}},
+       {.out_of_service = error_removed, .log_open = true, .caught_up = true}},
       {"reading its log", "...... ..SS SS.. SS", {}},
       {"restarted, no leader yet", "...... ..ll ll.. Ll", {.log_open = true}},
       {"restarted, catching up", "...... ..ss ss.. .s", {.log_open = true, .has_leader = true}},
