@@ -6,3 +6,5 @@ if(NOT ASPEN_SANITIZE)
 endif()
 
 aspen_test(operator_control_test LABEL unit DEPS aspen_memory_kube)
+# The longest unit test would otherwise run alone at the end.
+set_tests_properties(operator_control_test PROPERTIES COST 2)
