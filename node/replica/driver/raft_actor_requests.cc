@@ -48,7 +48,9 @@ void RaftActor::update_serving() noexcept {
       .corrupt = place_.corrupt(),
       .replaces_state = place_.replaces_state,
       .repairing = repair_.active(),
-      .quorum_has_space = !open || space_.quorum_has_space()};
+      .quorum_has_space = !open || space_.quorum_has_space(),
+      .refuses_puts =
+          open && (quota_.exceeded() || admission_.lacks_space(Admission::Source::local))};
 }
 
 std::optional<Error> RaftActor::refusal(RequestClass request, Instant deadline) const noexcept {

@@ -53,6 +53,12 @@ Refusal has_sound_data(const Serving& member) {
   return member.replaces_state ? error_stale : when(member.corrupt, error_corrupt);
 }
 
+// A lack of space comes first: other members would refuse the put too.
+Refusal has_sound_data_for_puts(const Serving& member) {
+  const Refusal unsound = has_sound_data(member);
+  return unsound && member.refuses_puts ? error_no_space : unsound;
+}
+
 Refusal has_state(const Serving& member) {
   return when(member.repairing, member.replaces_state ? error_stale : error_corrupt);
 }
@@ -80,7 +86,7 @@ std::optional<Error> Serving::refusal(RequestClass request) const noexcept {
   const auto unless = [this](std::initializer_list<Rule> all) { return first_broken(*this, all); };
   switch (request) {
     case RequestClass::put:
-      return unless({in_service, expects_leader, keeps_up_unless_full, has_sound_data});
+      return unless({in_service, expects_leader, keeps_up_unless_full, has_sound_data_for_puts});
     case RequestClass::removal:
       return unless({in_service, expects_leader, keeps_up, has_sound_data});
     case RequestClass::alarm:  // a CORRUPT alarm must be disarmed somewhere

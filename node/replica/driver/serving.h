@@ -48,6 +48,7 @@ struct Serving {
   bool replaces_state = false;  // it has deleted an outdated state
   bool repairing = false;       // it has no state, and waits for a snapshot
   bool quorum_has_space = true;
+  bool refuses_puts = false;  // for its disk or its quota
 
   // Absent: it serves the class. A refusal has no effect.
   [[nodiscard]] std::optional<Error> refusal(RequestClass request) const noexcept;

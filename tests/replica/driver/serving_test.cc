@@ -14,9 +14,11 @@ namespace {
 // One letter for each class of request, in the order of RequestClass. A dot: it is served.
 std::string answers_of(const Serving& member) {
   static const std::pair<Error, char> letters[] = {
-      {error_uninitialised, 'U'}, {error_removed, 'R'},   {error_starting, 'S'},
-      {error_no_leader, 'L'},     {error_estranged, 'E'}, {error_fallen_behind, 'B'},
-      {error_corrupt, 'C'},       {error_stale, 's'},     {error_stale_without_leader, 'l'}};
+      {error_uninitialised, 'U'}, {error_removed, 'R'},
+      {error_starting, 'S'},      {error_no_leader, 'L'},
+      {error_estranged, 'E'},     {error_fallen_behind, 'B'},
+      {error_no_space, 'F'},      {error_corrupt, 'C'},
+      {error_stale, 's'},         {error_stale_without_leader, 'l'}};
   std::string answers;
   for (std::uint8_t i = 0; i <= std::to_underlying(RequestClass::snapshot); ++i) {
     const auto request = static_cast<RequestClass>(i);
@@ -75,6 +77,8 @@ TEST(Serving, EveryStateAnswersEveryClassOfRequest) {
        healthy_but([](Serving& m) { m.corrupt = m.repairing = m.outdated = true; })},
       {"replacing its state", "ss.ss. ssss ss.. ss",
        healthy_but([](Serving& m) { m.replaces_state = m.repairing = true; })},
+      {"replacing its state in a full cluster", "Fs.ss. ssss ss.. ss",
+       healthy_but([](Serving& m) { m.replaces_state = m.repairing = m.refuses_puts = true; })},
   };
   for (const auto& row : table) EXPECT_EQ(answers_of(row.member), row.answers) << row.state;
 }

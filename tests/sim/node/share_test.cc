@@ -22,8 +22,8 @@ TEST(NodeSimulator, SeedsWithSmallDisksAreClean) {
 
 // In most, a member that had no space for a snapshot counted as one that could store puts.
 TEST(NodeSimulator, SeedsWithSmallDisksThatFoundSomethingAreClean) {
-  for (const std::uint64_t seed :
-       {154UL, 191UL, 634UL, 727UL, 1289UL, 328'902'209UL, 375'891'946UL, 673'712'363UL}) {
+  for (const std::uint64_t seed : {154UL, 191UL, 634UL, 727UL, 1289UL, 1'000'063UL, 328'902'209UL,
+                                   375'891'946UL, 673'712'363UL}) {
     expect_clean(level().run({seed, Profile::disk}));
   }
 }
