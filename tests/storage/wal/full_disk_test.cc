@@ -91,7 +91,7 @@ TEST(SegmentLogFullDisk, ACopyOnWriteFileSystemStallsTheLogAtAnyWrite) {
     while (appended) {
       synced = log->last();
       appended = log->append({{}, {}, make_entries({Term(1), synced + 1}, synced + 20, 1'000)});
-      log->sync([](Result<void> done) { EXPECT_TRUE(done.has_value()); });
+      log->sync([](const Result<void>& done) { EXPECT_TRUE(done.has_value()); });
     }
     EXPECT_EQ(appended.error().code, Code::no_space);
     EXPECT_EQ(append_entry(*log), Code::no_space);
