@@ -22,6 +22,7 @@ from ports import free_ports
 
 START_WAIT_S = 60
 POLL_S = 0.02
+POLL_MAX_S = 0.3
 
 
 class ClusterError(Exception):
@@ -33,6 +34,7 @@ def wait_until(condition, what, limit_s=START_WAIT_S):
     by = time.monotonic() + limit_s
     last = None
     while True:
+        began = time.monotonic()
         try:
             value = condition()
             if value:
@@ -41,7 +43,8 @@ def wait_until(condition, what, limit_s=START_WAIT_S):
             last = error
         if time.monotonic() > by:
             raise ClusterError(f"waited {limit_s} s: {what}" + (f" ({last})" if last else ""))
-        time.sleep(POLL_S)
+        # A condition that starts a program would otherwise take a processor from what it awaits.
+        time.sleep(POLL_S + min(time.monotonic() - began, POLL_MAX_S))
 
 
 def remove_while_in_use(folder):
