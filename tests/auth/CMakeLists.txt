@@ -1,1 +1,1 @@
-aspen_test(auth_test LABEL unit DEPS aspen_auth)
+aspen_test(auth_test COMPUTES LABEL unit DEPS aspen_auth)

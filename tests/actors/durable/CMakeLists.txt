@@ -1,5 +1,5 @@
 get_target_property(durable_mutants aspen_durable ASPEN_MUTANTS)
-aspen_test(durable_test LABEL sim DEPS aspen_durable
+aspen_test(durable_test COMPUTES LABEL sim DEPS aspen_durable
            SOURCES admin_test.cc bank_load_test.cc bank_test.cc effect_test.cc entity_test.cc
                    host_test.cc inbox_test.cc mail_test.cc public_header_test.cc receipts_test.cc
                    released_test.cc ${durable_mutants}
