@@ -46,8 +46,11 @@ set(ASPEN_SANITIZE "" CACHE STRING "sanitizers, as in -fsanitize=")
 option(ASPEN_FUZZ "drive the fuzz targets by libFuzzer: see tests/fuzz" OFF)
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
+set(CMAKE_CXX_FLAGS_SHORT -Og)
 set(ASPEN_SMALL "")
-if(ASPEN_SANITIZE AND NOT ASPEN_FUZZ)
+if(CMAKE_BUILD_TYPE STREQUAL "Short")
+  set(ASPEN_SMALL -Og)  # as all others, but it selects the precompiled headers
+elseif(ASPEN_SANITIZE AND NOT ASPEN_FUZZ)
   # Optimising instrumented code more than doubles the compile time.
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
   set(ASPEN_SMALL -O0)

@@ -34,7 +34,7 @@ function(aspen_precompile_for target)
   set(kind standard)
   if(aspen_test_main IN_LIST libraries)
     set(kind gtest)
-  elseif(level STREQUAL "-Os")
+  elseif(level AND level STREQUAL ASPEN_SMALL)
     set(kind libraries)
   endif()
 
