@@ -29,12 +29,17 @@ class ClusterError(Exception):
     pass
 
 
+def children_cpu_s():
+    times = os.times()
+    return times.children_user + times.children_system
+
+
 def wait_until(condition, what, limit_s=START_WAIT_S):
     """The first true value of condition(); fails with `what` and the last exception."""
     by = time.monotonic() + limit_s
     last = None
     while True:
-        began = time.monotonic()
+        spent = children_cpu_s()
         try:
             value = condition()
             if value:
@@ -44,7 +49,7 @@ def wait_until(condition, what, limit_s=START_WAIT_S):
         if time.monotonic() > by:
             raise ClusterError(f"waited {limit_s} s: {what}" + (f" ({last})" if last else ""))
         # A condition that starts a program would otherwise take a processor from what it awaits.
-        time.sleep(POLL_S + min(time.monotonic() - began, POLL_MAX_S))
+        time.sleep(POLL_S + min(children_cpu_s() - spent, POLL_MAX_S))
 
 
 def remove_while_in_use(folder):
