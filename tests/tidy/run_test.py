@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -65,6 +66,38 @@ class Selection(unittest.TestCase):
         status, said = select("kv kvv")
         self.assertEqual(status, 2)
         self.assertIn("no test matches 'kvv'", said)
+
+
+class DefaultPreset(unittest.TestCase):
+    def preset(self, *arguments, files=()):
+        """The build that tests/run begins in a checkout whose set-up then fails."""
+        with tempfile.TemporaryDirectory() as folder:
+            checkout = pathlib.Path(folder)
+            for name in ("tests/run", "CMakePresets.json", "docker/install-packages", *files):
+                (checkout / name).parent.mkdir(parents=True, exist_ok=True)
+                (checkout / name).touch()
+            for name in ("tests/run", "CMakePresets.json"):
+                shutil.copy(commands.SOURCE / name, checkout / name)
+            result = subprocess.run(["bash", "-x", checkout / "tests/run", *arguments],
+                                    capture_output=True, text=True, env={"PATH": os.defpath})
+            self.assertEqual(result.returncode, 3, result.stderr)
+            return re.search(r"mkdir -p build/(.*)", result.stderr)[1]
+
+    def test_a_first_run_of_the_short_tier_builds_short(self):
+        self.assertEqual(self.preset(), "short")
+        self.assertEqual(self.preset("--jobs", "1", "--skip", "kv"), "short")
+        self.assertEqual(self.preset(files=["build/release/build.ninja"]), "short")
+
+    def test_the_build_of_a_quickstart_is_reused(self):
+        self.assertEqual(self.preset(files=["build/release/bin/aspen-node"]), "release")
+
+    def test_other_selections_build_release(self):
+        for arguments in ("--quick", "--extended", "--all", "--label bench", "kv", "--seeds 9"):
+            self.assertEqual(self.preset(*arguments.split()), "release", arguments)
+
+    def test_a_named_preset_wins(self):
+        self.assertEqual(self.preset("--preset", "release"), "release")
+        self.assertEqual(self.preset("--preset", "short", "kv"), "short")
 
 
 class Skips(unittest.TestCase):
