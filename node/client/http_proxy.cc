@@ -86,8 +86,8 @@ std::optional<WrittenAddress> destination_of(const Endpoint& endpoint) {
 }  // namespace
 
 std::optional<HttpProxy> http_proxy_for(const Endpoint& endpoint) {
-  // gRPC-Go treats every endpoint as an https URL, so HTTP_PROXY never applies. Scripts that were
-  // written for releases up to 0.3.0 may rely on http_proxy.
+  // gRPC-Go treats every endpoint as an https URL, so HTTP_PROXY never applies. http_proxy is the
+  // last resort, as in gRPC's C++ library.
   auto [variable, url] = first_set({"grpc_proxy", "HTTPS_PROXY", "https_proxy", "http_proxy"});
   if (const std::size_t end = url.find("://"); end != std::string::npos) url.erase(0, end + 3);
   std::string credentials;

@@ -50,7 +50,7 @@ void link_fields(auto& io, Is<ProbeReply> auto& m) {
   io(m.cluster, m.self);
   io.require(!m.self.incarnation.empty());
   io.text(m.name, limits::node_name_bytes_max);
-  // Absent from nodes that were not told, which older nodes understand.
+  // Absent from nodes that were not told.
   if (!io.more(!m.client_address.empty() || m.candidacy.group != 0)) return;
   io.text(m.client_address, limits::address_bytes_max);
   if (!io.more(m.candidacy.group != 0)) return;
@@ -210,9 +210,9 @@ std::string encode(const Assign& assign) {
   FieldWriter io;
   io(assign.cluster, assign.self);
   io.out.bytes(encode(assign.config));
-  // Absent in what Init assigns, which older nodes understand.
+  // Absent in what Init assigns.
   if (assign.joining) io(std::uint8_t{1}, assign.entry);
-  if (assign.standby) io(std::uint8_t{2});  // older nodes refuse it
+  if (assign.standby) io(std::uint8_t{2});
   return io.out.take();
 }
 
