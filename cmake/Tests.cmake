@@ -3,7 +3,7 @@
 #              [DEPS target...] [DEFINITIONS name...] [PARTS test=suites...] [COMPUTES] [ALONE])
 #       the GoogleTest cases in the *_test.cc files of the current folder (or SOURCES), as one
 #       ctest; it exits 77 (skipped) when every test that ran was skipped. PARTS: suites that are
-#       a ctest of their own, as in tls_test=Tls*:Certificates*. COMPUTES: it is worth optimising;
+#       a ctest of their own, as in tls_test=Tls*:Certificates*. COMPUTES: it gets -Og and jemalloc;
 #       in a shared program, the first test decides. The unit tests of a layer share the program
 #       LAYER_tests, and contract tests the program contract_tests, so that their headers are
 #       parsed once. With ALONE or another label, the program is NAME
@@ -105,6 +105,9 @@ function(aspen_test_program name computes)
     target_compile_options(${name} PRIVATE -g0)  # a test that fails names its line itself
   endif()
   target_link_libraries(${name} PRIVATE aspen_test_main)
+  if(computes AND NOT ASPEN_SANITIZE)
+    target_link_libraries(${name} PRIVATE PkgConfig::JEMALLOC)
+  endif()
 endfunction()
 
 function(aspen_test name)

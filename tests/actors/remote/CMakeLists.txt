@@ -3,7 +3,7 @@ aspen_test(remote_test LABEL unit
                    evolution_test.cc membership_test.cc node_test.cc outbox_test.cc
                    permission_test.cc sim_nodes_test.cc
            DEPS aspen_remote)
-aspen_test(remote_world_test LABEL sim SOURCES world_test.cc DEPS aspen_remote)
+aspen_test(remote_world_test COMPUTES LABEL sim SOURCES world_test.cc DEPS aspen_remote)
 aspen_test(remote_many_nodes_test LABEL sim EXTENDED SOURCES many_nodes_test.cc DEPS aspen_remote)
 aspen_test(remote_tcp_test LABEL contract
            SOURCES components_test.cc tcp_test.cc

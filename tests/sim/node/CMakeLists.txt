@@ -6,4 +6,4 @@ aspen_sim_library(aspen_sim_node SOURCES ${sources}
                        aspen_links aspen_wal aspen_posix aspen_log_contract aspen_state_contract
                        aspen_sim_transport)
 
-aspen_test(sim_node_test LABEL sim DEPS aspen_sim_node)
+aspen_test(sim_node_test COMPUTES LABEL sim DEPS aspen_sim_node)
