@@ -38,5 +38,6 @@ def violations(program: str, root: pathlib.Path, paths: list[str]) -> dict[str, 
             found.setdefault(*line.split(":")[:2])
     CACHE.mkdir(parents=True, exist_ok=True)
     for path in set(unknown) - set(found):
-        marks[path].touch()
+        if mark_of(version, root, path) == marks[path]:  # it was not edited meanwhile
+            marks[path].touch()
     return found
