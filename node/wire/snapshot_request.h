@@ -5,8 +5,7 @@
 
 namespace aspen::wire {
 
-// A SnapshotRequest with field 1000 set to 1. etcd's message has no fields, and older nodes ignore
-// the field.
+// A SnapshotRequest with field 1000 set to 1. etcd's message has no fields.
 inline constexpr std::string_view aspen_snapshot_request = "\xc0\x3e\x01";
 
 }  // namespace aspen::wire

@@ -83,9 +83,9 @@ inline constexpr CastType cast_control = 6;        // a change of the membership
 inline constexpr CastType cast_control_reply = 7;  // its result, or why not
 inline constexpr CastType cast_snapshot = 8;       // between the ends of a snapshot's transfer
 inline constexpr CastType cast_digest = 9;         // whether members have the same data
-// The cluster has had a user or a role. It has no payload, and older releases ignore it.
+// The cluster has had a user or a role. It has no payload.
 inline constexpr CastType cast_users = 10;
-// A member's free disk space. Releases up to 0.4.0 ignore it.
+// A member's free disk space.
 inline constexpr CastType cast_space = 11;
 inline constexpr CastType cast_token_secrets = 12;  // see node/api/pipeline/token_keys.h
 // The result of a forwarded lease renewal. Release 0.5.0 ignores it.
