@@ -4,6 +4,7 @@ target_link_libraries(aspen_test_support PUBLIC aspen_base)
 target_compile_options(aspen_test_support PRIVATE ${ASPEN_WARNINGS})
 aspen_test(support_test LABEL unit DEPS aspen_test_support
   SOURCES child_process_test.cc enumerators_test.cc ports_test.cc)
+aspen_python_test(wait_until_test LABEL unit)
 
 add_library(aspen_test_checkout STATIC checkout.cc)
 target_include_directories(aspen_test_checkout PUBLIC ${CMAKE_SOURCE_DIR})

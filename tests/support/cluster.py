@@ -22,7 +22,7 @@ from ports import free_ports
 
 START_WAIT_S = 60
 POLL_S = 0.02
-POLL_MAX_S = 0.3
+EXTRA_PAUSE_MAX_S = 0.3
 
 
 class ClusterError(Exception):
@@ -49,7 +49,7 @@ def wait_until(condition, what, limit_s=START_WAIT_S):
         if time.monotonic() > by:
             raise ClusterError(f"waited {limit_s} s: {what}" + (f" ({last})" if last else ""))
         # A condition that starts a program would otherwise take a processor from what it awaits.
-        time.sleep(POLL_S + min(children_cpu_s() - spent, POLL_MAX_S))
+        time.sleep(POLL_S + min(children_cpu_s() - spent, EXTRA_PAUSE_MAX_S))
 
 
 def remove_while_in_use(folder):
