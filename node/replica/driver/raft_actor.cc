@@ -114,7 +114,7 @@ void RaftActor::on(MemberFound&& message, Context&) noexcept {
 // A refusal or silence is found again by the next look.
 void RaftActor::on(MemberPlaced&& message, Context&) noexcept {
   if (message.result) {
-    ports_.log.info("raft", "a member joined the cluster", {{"member", message.member}});
+    ports_.log.info("raft", "sent the membership to a member", {{"member", message.member}});
   } else {
     ports_.log.warn("raft", "a member has not joined the cluster yet",
                     {{"member", message.member}, {"error", message.result.error()}});

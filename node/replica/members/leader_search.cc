@@ -38,15 +38,22 @@ std::optional<Error> LeaderSearch::failure(Instant now) const noexcept {
 }
 
 // Cut off while the members around it changed: those that it knows are gone, or do not know it.
-// Whoever still votes with it would be heard in the course of every election. What was said while a
-// leader was known came from a node that was behind, or removed itself.
+// Whoever still votes with it would be heard in the course of every election.
 bool LeaderSearch::estranged(Instant now) const noexcept {
+  return is_refused(now) && now - heard_ > 2 * election_timeout_;
+}
+
+// What was said while a leader was known came from a node that was behind, or removed itself.
+bool LeaderSearch::is_refused(Instant now) const noexcept {
   if (!since_ || refusal_.empty() || refused_at_ < *since_) return false;
-  return now - refused_at_ <= refusal_stands && now - heard_ > 2 * election_timeout_;
+  return now - refused_at_ <= refusal_stands;
 }
 
 std::string LeaderSearch::reason(const Config& config, NodeId self, Instant now) const {
-  return estranged(now) ? refusal_ : missing_majority(config, self, now);
+  // Even if a majority answers, the member that has no link with this one may be its leader.
+  std::string missing = estranged(now) ? "" : missing_majority(config, self, now);
+  if (!is_refused(now)) return missing;
+  return missing.empty() ? refusal_ : missing + "; " + refusal_;
 }
 
 std::string LeaderSearch::missing_majority(const Config& config, NodeId self, Instant now) const {

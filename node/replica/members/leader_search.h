@@ -24,7 +24,7 @@ class LeaderSearch {
   // The leader as this node knows it; 0: none. Said while the log is open.
   void follow(NodeId leader, Instant now) noexcept;
   void heard(NodeId peer, Instant now);
-  // A peer says that it knows no such member as this node. `reason`: for people.
+  // A peer does not know this node as a member, or runs too old a release. `reason`: for people.
   void refused(std::string reason, Instant now) noexcept;
 
   // Why nobody waits for a leader any more: there has been none for longer than elections take, or
@@ -37,6 +37,7 @@ class LeaderSearch {
 
  private:
   [[nodiscard]] bool estranged(Instant now) const noexcept;
+  [[nodiscard]] bool is_refused(Instant now) const noexcept;
 
   Duration election_timeout_;
   Duration longest_;

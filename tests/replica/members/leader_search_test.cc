@@ -34,6 +34,18 @@ TEST(LeaderSearch, ANodeThatItsPeersDoNotKnowIsToldAtOnce) {
   EXPECT_FALSE(search.failure(start + seconds(4)).has_value()) << "somebody still votes with it";
 }
 
+TEST(LeaderSearch, ARefusalIsNamedAlsoWhileAMajorityAnswers) {
+  LeaderSearch search(seconds(1), 5);
+  const auto reason_at = [&](int second) {
+    search.heard(NodeId(2), start + seconds(second));
+    return search.reason(three_nodes(), NodeId(1), start + seconds(second));
+  };
+  search.follow(NodeId(), start);
+  search.refused("n3 is too old", start + seconds(9));
+  EXPECT_EQ(reason_at(10), "n3 is too old");
+  EXPECT_EQ(reason_at(60), "") << "the refusal was not repeated";
+}
+
 TEST(LeaderSearch, SilentVotersAreNamedAfterSomeElections) {
   LeaderSearch search(seconds(1), 5);
   search.follow(NodeId(), start);
