@@ -54,11 +54,12 @@ void Bootstrap::run(const std::stop_token& stop) {
     // Members that are restored one at a time are refused by the rest, until it is their turn.
     const bool refused = state->phase == replica::NodePhase::identity_lost;
     if (refused && !initial.etcd) return report(cluster_exists);
-    const Replies replies = probe_members(stop);
+    const auto [replies, incompatible] = probe_members(stop);
     if (initial.etcd) parts_.hooks->probed(announced_origin(initial, replies));
     if (refused && alone) return report(conversion_exists);
     const BootstrapStep step = next_bootstrap_step(initial, self_, replies);
-    if (step.kind == BootstrapStep::Kind::wait) report(step.reason);
+    if (step.kind == BootstrapStep::Kind::wait)
+      report(incompatible.empty() ? step.reason : incompatible);
     if (step.kind == BootstrapStep::Kind::found) found(replies);
     if (step.kind != BootstrapStep::Kind::convert) continue;
     parts_.reason.set("converting etcd's data");
@@ -67,9 +68,10 @@ void Bootstrap::run(const std::stop_token& stop) {
   } while (!chosen_ && sleep_unless_stopped(stop, bootstrap_interval));
 }
 
-Bootstrap::Replies Bootstrap::probe_members(const std::stop_token& stop) {
+Bootstrap::Probed Bootstrap::probe_members(const std::stop_token& stop) {
   const config::NodeConfig& config = parts_.config;
   Replies replies(config.initial_cluster.members.size());
+  std::string incompatible;
   const std::string& own_name = config.initial_cluster.members[self_].name;
   replies[self_] = {
       {}, {}, own_name, config.advertise_client, candidacy_of(config.initial_cluster)};
@@ -80,12 +82,14 @@ Bootstrap::Replies Bootstrap::probe_members(const std::stop_token& stop) {
         parts_.links, cluster::Probe{address, bootstrap_probe_time}, 2 * bootstrap_probe_time);
     if (reply) {
       replies[i] = std::move(*reply);
+    } else if (reply.error().code == Code::unsupported) {
+      incompatible += (incompatible.empty() ? "" : "; ") + std::string(reply.error().what);
     } else if (reply.error().code == Code::unauthenticated) {
       parts_.log.warn("init", "cannot authenticate with a member",
                       {{"address", address}, {"error", reply.error()}});
     }
   }
-  return replies;
+  return {std::move(replies), std::move(incompatible)};
 }
 
 void Bootstrap::found(const Replies& replies) {

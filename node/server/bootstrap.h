@@ -57,8 +57,12 @@ class Bootstrap {
 
  private:
   using Replies = std::vector<std::optional<wire::ProbeReply>>;
+  struct Probed {
+    Replies replies;
+    std::string incompatible;  // names the members that run, but with too old a release
+  };
   void run(const std::stop_token& stop);
-  [[nodiscard]] Replies probe_members(const std::stop_token& stop);
+  [[nodiscard]] Probed probe_members(const std::stop_token& stop);
   void found(const Replies& replies);
   void report(const std::string& reason);
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A node older than 0.5.0 is refused by name, with the upgrade step. A mock of such a node tests
 that without an old program."""
+import contextlib
 import ctypes
 import hmac
 import pathlib
@@ -12,7 +13,7 @@ import threading
 sys.dont_write_bytecode = True
 from released_test import clusters  # noqa: E402
 from gateway_client import GatewayClient  # noqa: E402
-from verdict import check, run_main, told  # noqa: E402
+from verdict import check, run_cases, run_main, told  # noqa: E402
 
 STEP = "Roll to 0.5.0 first, or stop all members and upgrade them together"
 REFUSAL = f"runs a release older than 0.5.0. {STEP}"
@@ -46,17 +47,33 @@ class OldNode(socketserver.StreamRequestHandler):
         self.read_frame()
 
 
+@contextlib.contextmanager
+def old_second_node(cluster):
+    host, port = cluster.peer[1].split(":")
+    with socketserver.ThreadingTCPServer((host, int(port)), OldNode) as old:
+        old.secret = pathlib.Path(cluster.secret).read_bytes().strip()
+        threading.Thread(target=old.serve_forever, daemon=True).start()
+        try:
+            yield
+        finally:
+            old.shutdown()
+
+
+def an_old_initial_member_is_named_by_readyz():
+    with clusters.Cluster(2) as cluster, old_second_node(cluster):
+        cluster.flags += ["--initial-cluster", f"n1={cluster.peer[0]},old={cluster.peer[1]}"]
+        cluster.start(0)
+        clusters.wait_until(lambda: f"node old at {cluster.peer[1]} {REFUSAL}"
+                            in clusters.http_get(cluster.http[0], "/readyz")[1], "/readyz names it")
+
+
 def an_old_node_cannot_be_added():
     with clusters.Cluster.formed(2, founders=1) as cluster:
-        host, port = cluster.peer[1].split(":")
-        with socketserver.ThreadingTCPServer((host, int(port)), OldNode) as old:
-            old.secret = pathlib.Path(cluster.secret).read_bytes().strip()
-            threading.Thread(target=old.serve_forever, daemon=True).start()
+        with old_second_node(cluster):
             for _ in range(3):
                 done = cluster.aspenctl("member", "add", "--learner", "--member",
                                         cluster.member_argument(1), endpoints=cluster.client[0])
                 told(done, 1, f"node old at {cluster.peer[1]} {REFUSAL}")
-            old.shutdown()
         members = GatewayClient(cluster.client[0]).call("cluster/member/list")["members"]
         check(len(members) == 1, "the node was not added")
         clusters.wait_until(lambda: REFUSAL in cluster.log(0), "the log names the step")
@@ -64,4 +81,4 @@ def an_old_node_cannot_be_added():
 
 
 if __name__ == "__main__":
-    run_main(an_old_node_cannot_be_added)
+    run_main(run_cases, [an_old_node_cannot_be_added, an_old_initial_member_is_named_by_readyz])
