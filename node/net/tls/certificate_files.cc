@@ -178,11 +178,13 @@ void FileCertificates::poll() {
 
 Checked<AcceptedCertificates> FileCertificates::accept(const Certificates& read) const {
   if (!options_.crl_file.empty() && parse_crls(read.crl).empty()) {
+    const Result<void> blocks = check_pem_blocks(read.crl);
     return fault(Code::invalid_argument, flag_of(options_.use, "crl") + " " + options_.crl_file,
-                 "expected certificate revocation lists, all in PEM or all in DER: a list is "
-                 "truncated, lacks its BEGIN and END lines or is only described as text (delete "
-                 "an outdated description), other text does not begin with #, or the file is not "
-                 "UTF-8 or has indented or joined lines");
+                 blocks ? "expected certificate revocation lists, all in UTF-8 PEM or all in DER: "
+                          "a list is truncated, lacks its BEGIN and END lines or is only described "
+                          "as text (delete an outdated description), or other text does not begin "
+                          "with #"
+                        : blocks.error().what);
   }
   auto accepted = (tolerates_ ? check_loadable : check)(read, options_.paths, options_.use,
                                                         ports_.clock.wall());

@@ -17,23 +17,28 @@ namespace aspen::net::tls {
 
 namespace {
 
-// Whether an editor could show these bytes as text in an encoding that is not read. Taken as random
-// bytes, they would silently be another secret than the same text in UTF-8.
-bool is_foreign_text(std::string bytes) {
-  const auto zero = [&bytes](std::size_t i) { return i < bytes.size() && bytes[i] == '\0'; };
-  const bool marked = bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff");
-  if (marked || (zero(0) == zero(2) && zero(1) == zero(3) && zero(0) != zero(1))) return true;
-  std::erase_if(bytes, [](char c) { return c == '\r' || c == '\x1a'; });
-  return is_readable(bytes);
+// Whether it begins as UTF-16 or UTF-32 does: with a byte order mark, or with ASCII characters.
+bool is_wide_text(std::string_view bytes) {
+  std::string zeros;  // of the first four bytes
+  for (const char byte : bytes.substr(0, 4)) zeros += byte == '\0' ? '0' : '-';
+  const std::string_view marked = bytes.substr(zeros == "00--" ? 2 : 0);
+  return marked.starts_with("\xff\xfe") || marked.starts_with("\xfe\xff") || zeros == "0-0-" ||
+         zeros == "-0-0" || zeros == "000-" || zeros == "-000";
 }
 
 // Text counts without trailing blanks, and random bytes without line ends behind them.
+// Safety: what an editor shows as text is never taken as random bytes. It would silently be another
+// secret than the same text in a clean file.
 Result<std::string> secret_of(const std::string& bytes) {
   const Result<std::string> text = decode_written_text(bytes);
   if (text && is_readable(*text)) return std::string(without_trailing_blanks(*text));
-  if (is_foreign_text(bytes)) {
-    return fail(Code::invalid_argument,
-                "the secret is UTF-16 or has other line ends than LF or CRLF: save it as UTF-8");
+  if (is_wide_text(bytes))
+    return fail(Code::invalid_argument, "the secret is UTF-16 or UTF-32: save it as UTF-8");
+  std::string shown = bytes;
+  std::erase_if(shown, [](char c) { return c == '\r' || c == '\x1a'; });
+  if (is_readable(shown)) {
+    return text ? fail(Code::invalid_argument, "the secret has a Ctrl-Z character: delete it")
+                : text;
   }
   return bytes.substr(0, bytes.find_last_not_of("\r\n") + 1);
 }

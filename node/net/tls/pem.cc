@@ -40,7 +40,7 @@ std::size_t occurrences(std::string_view text, std::string_view mark) {
 // list would be dropped.
 Result<std::vector<Block>> blocks_of(std::string_view content) {
   if (content.starts_with("\xff\xfe") || content.starts_with("\xfe\xff"))
-    return fail(Code::invalid_argument, "the file is UTF-16: save it as UTF-8");
+    return fail(Code::invalid_argument, "the file is UTF-16 or UTF-32: save it as UTF-8");
   if (!content.contains(begin_mark)) return std::vector{Block{"", false, std::string(content)}};
   Result<std::string> decoded = decode_written_text(content);
   if (!decoded) return tl::unexpected(decoded.error());
@@ -191,6 +191,10 @@ Chain parse_chain(std::string_view content) {
 KeyPtr parse_key(std::string_view content) {
   PemContent parsed = parse_pem(content);
   return parsed.keys.empty() ? nullptr : std::move(parsed.keys.front());
+}
+
+Result<void> check_pem_blocks(std::string_view content) {
+  return blocks_of(content).map([](const std::vector<Block>&) {});
 }
 
 std::vector<CrlPtr> parse_crls(std::string_view content) {

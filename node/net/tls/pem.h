@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/base/error.h"
 #include "node/net/tls/openssl.h"
 
 namespace aspen::net::tls {
@@ -33,6 +34,8 @@ struct PemContent {
 [[nodiscard]] Chain parse_chain(std::string_view content);
 // The first key in it. Null if there is none. An encrypted key is none.
 [[nodiscard]] KeyPtr parse_key(std::string_view content);
+// Why its blocks cannot be read, whatever they hold: its encoding, line ends or marks.
+[[nodiscard]] Result<void> check_pem_blocks(std::string_view content);
 // The certificate revocation lists in it; empty if there is none or one is damaged.
 [[nodiscard]] std::vector<CrlPtr> parse_crls(std::string_view content);
 

@@ -63,12 +63,20 @@ TEST(HmacAuthenticator, TextInAnotherEncodingIsRefusedAndNeverAnotherSecret) {
   std::string little;
   for (const char c : secret) little.append({c, '\0'});
   const std::string big = '\0' + little.substr(0, little.size() - 1);
-  for (const std::string& bytes : {little, big, "\xff\xfe" + little, "\xfe\xff" + big,
-                                   "\xff\xfe" + secret, secret + "\x1a", secret + "\rmore"}) {
+  std::string little32;
+  for (const char c : secret) little32.append({c, '\0', '\0', '\0'});
+  const std::string big32(little32.rbegin(), little32.rend());
+  const auto refusal_of = [&](const std::string& bytes) -> std::string {
     const auto loaded = HmacAuthenticator::load(file_with(bytes, 0600));
-    ASSERT_FALSE(loaded) << testing::PrintToString(bytes);
-    EXPECT_TRUE(std::string(loaded.error().what).ends_with("save it as UTF-8"));
+    return loaded ? "" : loaded.error().what;
+  };
+  for (const std::string& bytes :
+       {little, big, "\xff\xfe" + little, "\xfe\xff" + big, "\xff\xfe" + secret, little32, big32,
+        std::string("\xff\xfe\0\0", 4) + little32, std::string("\0\0\xfe\xff", 4) + big32}) {
+    EXPECT_TRUE(refusal_of(bytes).contains("UTF-16 or UTF-32")) << testing::PrintToString(bytes);
   }
+  EXPECT_TRUE(refusal_of(secret + "\x1a").contains("Ctrl-Z"));
+  EXPECT_TRUE(refusal_of(secret + "\rmore").contains("CR alone"));
 }
 
 TEST(HmacAuthenticator, ABlankFileIsNoSecret) {

@@ -48,6 +48,17 @@ class Pem : public testing::Test {
   const std::string both = one.certificate + two.certificate;
 };
 
+TEST_F(Pem, TheCheckOfBlocksNamesTheEncodingOrTheLineEnds) {
+  const std::string block = "-----BEGIN X509 CRL-----\nYWJj\n-----END X509 CRL-----\n";
+  const auto error_of = [](const std::string& content) -> std::string {
+    const Result<void> checked = check_pem_blocks(content);
+    return checked ? "" : checked.error().what;
+  };
+  EXPECT_EQ(error_of(block), "");
+  EXPECT_TRUE(error_of(as_utf16(block)).contains("UTF-16"));
+  EXPECT_TRUE(error_of("# a list\r" + block).contains("CR alone"));
+}
+
 TEST_F(Pem, CertificatesAreFoundHoweverTheFileWasSaved) {
   const std::string saved[] = {
       both,
