@@ -4,12 +4,12 @@
 
 #include <fstream>
 #include <iostream>
-#include <string_view>
+
+#include "node/base/written_text.h"
 
 namespace aspen::cli {
 
 Password read_password(const std::string& path) {
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
   constexpr std::size_t line_bytes_max = 1024;
   std::ifstream file;
   if (path != "-") file.open(path, std::ios::binary);
@@ -17,10 +17,10 @@ Password read_password(const std::string& path) {
   if (!in) return tl::unexpected("cannot read " + path);
   std::string line;
   for (char c = 0; line.size() < line_bytes_max && in.get(c) && c != '\n';) line.push_back(c);
-  if (line.starts_with(byte_order_mark)) line.erase(0, byte_order_mark.size());
-  if (line.ends_with('\r')) line.pop_back();
-  if (line.empty()) return tl::unexpected(path + ": expected a password in the first line");
-  return line;
+  const Result<std::string> password = decode_written_text(line);
+  if (!password) return tl::unexpected(path + ": " + password.error().what);
+  if (password->empty()) return tl::unexpected(path + ": expected a password in the first line");
+  return *password;
 }
 
 Password ask_password(const std::string& prompt, const std::string& otherwise) {
