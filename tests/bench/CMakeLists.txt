@@ -15,6 +15,7 @@ aspen_program(aspen-bench
                    aspen_proto aspen_test_cluster aspen_version PkgConfig::NGHTTP2
                    CLI11::CLI11 fmt::fmt)
 aspen_python_test(kubernetes_bench_test LABEL interop EXTENDED NEEDS aspen-bench aspen-node)
+aspen_program(delay-syncs SOURCES delay_syncs.cc)
 add_library(aspen_copy_counter SHARED copy_counter.cc)
 # The default TLS model may call malloc, which the library replaces.
 target_compile_options(aspen_copy_counter PRIVATE ${ASPEN_WARNINGS} -ftls-model=initial-exec)

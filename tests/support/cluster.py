@@ -77,6 +77,7 @@ class _BaseCluster:
     founders  how many of the nodes are the initial members (default: all); a test starts the rest
     tls       mutual TLS on the client port, with `certificates`
     host      the address of the client port
+    `launchers[i]` may be set to a command, such as `nice`, through which node i starts.
     """
 
     def __init__(self, nodes=3, dir=None, *, flags=(), founders=None, tls=False, host="127.0.0.1"):
@@ -90,6 +91,7 @@ class _BaseCluster:
         self.http = [f"127.0.0.1:{p}" for p in ports[2 * nodes :]]
         self.certificates = Certificates(os.path.join(self.dir, "tls"), host) if tls else None
         self.processes = [None] * nodes
+        self.launchers = [[] for _ in range(nodes)]
         for i in range(nodes):
             os.makedirs(self.data_dir(i), mode=0o700, exist_ok=True)
 
@@ -134,7 +136,8 @@ class _BaseCluster:
 
     def start(self, i):
         assert not self.alive(i)
-        self.processes[i] = processes.start(self.command(i) + self.flags, self.log_file(i))
+        command = self.launchers[i] + self.command(i) + self.flags
+        self.processes[i] = processes.start(command, self.log_file(i))
 
     def start_all(self):
         for i in range(self.founders):
@@ -186,6 +189,12 @@ class _BaseCluster:
         if self.alive(i):
             self.kill(i)
         self.start(i)
+
+    def wipe(self, i):
+        """Empties the data directory of a stopped node."""
+        assert not self.alive(i)
+        shutil.rmtree(self.data_dir(i))
+        os.makedirs(self.data_dir(i), mode=0o700)
 
     def stop_all(self):
         processes.stop(process for process in self.processes if process is not None)
@@ -248,12 +257,6 @@ class Cluster(_BaseCluster):
     def restore_flags(self, i):
         """What aspenctl needs to restore a backup as node i."""
         return ["--data-dir", self.data_dir(i), "--member", self.member_argument(i)]
-
-    def wipe(self, i):
-        """Empties the data directory of a stopped node."""
-        assert not self.alive(i)
-        shutil.rmtree(self.data_dir(i))
-        os.makedirs(self.data_dir(i), mode=0o700)
 
     def start_on(self, i, directory):
         """Moves a data directory to a stopped node, and starts the node until it is live."""
