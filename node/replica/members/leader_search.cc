@@ -38,7 +38,7 @@ std::optional<Error> LeaderSearch::failure(Instant now) const noexcept {
 }
 
 // Cut off while the members around it changed: those that it knows are gone, or do not know it.
-// Whoever still votes with it would be heard in the course of every election.
+// A connected voter sends it at least one message in each election.
 bool LeaderSearch::estranged(Instant now) const noexcept {
   return is_refused(now) && now - heard_ > 2 * election_timeout_;
 }
