@@ -1,30 +1,26 @@
 """Compiles every header alone, but for those that the build itself has compiled before all else.
-What was compiled is remembered by content in the build folder, and by ccache for other
-checkouts."""
+Passes are cached by content, for all checkouts."""
 import concurrent.futures
+import functools
 import hashlib
 import os
 import pathlib
 import shlex
-import shutil
 import subprocess
 
 from . import commands as compile_commands
 from . import standard
 from .chains import chained
 
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache",
+                     "aspen", "headers")
+
 
 class Headers:
     def __init__(self, root, build, files):
         self.root, self.build = root, build
         self.files = {file.path: file for file in files if file.is_cpp}
-        self.cache = build / "tidy" / "headers"
         self.commands = self.read_commands()
-        # As the build has it: other checkouts have the same paths below their own folder.
-        self.launcher = ["env", f"CCACHE_BASEDIR={root}", "CCACHE_NOHASHDIR=1", "CCACHE_DEPEND=1",
-                         "CCACHE_SLOPPINESS=pch_defines,time_macros", "ccache"]
-        if not shutil.which("ccache"):
-            self.launcher = []
         self.closures = {}
         schemas = sorted(file.path + file.text for file in files if file.path.endswith(".proto"))
         self.schemas = hashlib.sha256("".join(schemas).encode()).hexdigest()
@@ -59,7 +55,7 @@ class Headers:
             yield "CMakeLists.txt", 1, "header-alone", (
                 f"no compile_commands.json in {self.build}: configure the build first")
             return
-        self.cache.mkdir(parents=True, exist_ok=True)
+        CACHE.mkdir(parents=True, exist_ok=True)
         headers = [path for path, file in self.files.items() if file.is_header]
         for path in headers:
             included = {i for name in self.closure(path) for _, i in self.files[name].includes}
@@ -67,7 +63,7 @@ class Headers:
                 yield path, line, "header-alone", said
         built = self.built()
         chains = chained([path for path in headers
-                          if path not in built and not self.is_known(path)],
+                          if path not in built and not self.mark_of(path).exists()],
                          self.closure, self.files)
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
             for complaints in pool.map(self.check_chain, chains):
@@ -103,11 +99,8 @@ class Headers:
         """What the compiler has to say."""
         commands = {self.command_for(path) for path in chain}
         command, directory = max(sorted(commands), key=flags)
-        stub = self.cache / (chain[-1].replace("/", "_") + ".cc")
         text = "".join(f'#include "{path}"\n' for path in chain) * 2
-        if not stub.is_file() or stub.read_text() != text:
-            stub.write_text(text)
-        arguments = stub_arguments(shlex.split(command), stub)
+        arguments = checking_arguments(shlex.split(command))
         # The one with the most flags may not look everywhere where the others do.
         arguments += sorted({folder for other, _ in commands for folder in folders(other)})
         # The public headers include each other as programs do: <aspen/remote.h>.
@@ -115,32 +108,25 @@ class Headers:
             arguments += sorted({f"-I{self.root}/{path.split('/aspen/')[0]}" for path in self.files
                                  if "/include/aspen/" in path})
         arguments += compile_commands.standard_headers(self.build)
-        result = subprocess.run(self.launcher + arguments, cwd=directory, capture_output=True,
-                                text=True)
-        stub.with_suffix(".d").unlink(missing_ok=True)
+        result = subprocess.run([*arguments, "-x", "c++", "-"], input=text, cwd=directory,
+                                capture_output=True, text=True)
         if result.returncode != 0:
             errors = [line for line in result.stderr.splitlines() if "error" in line]
             return (errors or result.stderr.splitlines() or ["it does not compile"])[0]
         for path in chain:
-            self.mark_of(path).write_text(self.key(path))
+            self.mark_of(path).touch()
         return None
 
     def mark_of(self, path):
-        return self.cache / (path.replace("/", "_") + ".ok")
-
-    def is_known(self, path):
-        """Whether it compiled as it is."""
-        mark = self.mark_of(path)
-        return mark.is_file() and mark.read_text() == self.key(path)
-
-    def key(self, path):
-        """Over the flags and the text of all own headers that the header reaches."""
-        digest = hashlib.sha256(self.command_for(path)[0].encode())
+        """Its name is a digest of the compiler, its flags and the project's headers that this one
+        reaches."""
+        command = self.command_for(path)[0].replace(str(self.root), "")
+        digest = hashlib.sha256(f"{version_of(command.split()[0])} {command} {path}".encode())
         digest.update(self.schemas.encode())
         for reached in sorted(self.closure(path)):
             digest.update(reached.encode())
             digest.update(self.files[reached].text.encode())
-        return digest.hexdigest()
+        return CACHE / digest.hexdigest()
 
     def closure(self, path):
         if path in self.closures:
@@ -156,6 +142,11 @@ class Headers:
         return reached
 
 
+@functools.cache
+def version_of(compiler):
+    return subprocess.check_output([compiler, "--version"], text=True)
+
+
 def flags(command):
     """How many folders of headers and definitions a compile command names."""
     return sum(command[0].count(flag) for flag in (" -I", " -isystem", " -D"))
@@ -168,7 +159,7 @@ def folders(command):
             ["-isystem" + folder for word, folder in zip(words, words[1:]) if word == "-isystem"])
 
 
-def stub_arguments(words, stub):
+def checking_arguments(words):
     """The compiler's words for another file, of which no code is made. The first level of
     optimisation stays: it is the whole build's, and that of its precompiled headers."""
     kept, skip = [], False
@@ -180,5 +171,4 @@ def stub_arguments(words, stub):
         elif not word.startswith(("-O", "-M")) and not word.endswith(".cc"):
             kept.append(word)
     level = [word for word in words if word.startswith("-O")][:1]
-    return kept + level + ["-fsyntax-only", "-MD", "-MF", str(stub.with_suffix(".d")),
-                           "-c", str(stub)]
+    return kept + level + ["-fsyntax-only"]
