@@ -4,7 +4,7 @@ that was acknowledged may be lost.
 
   life_test.py              all of it
   life_test.py --only A,B   these parts, in this order (after the installation)
-  life_test.py --keep       leaves the release and the cluster where they are
+  life_test.py --keep       leaves the release and the cluster, as ASPEN_KUBE_KEEP does
   life_test.py --spec JSON  of the cluster, beside that of the sample
 
 The parts of outages.py run when they are named.
@@ -180,7 +180,6 @@ OUTAGES = {
     "authority": outages.part_authority, "renewal": with_grace(outages.part_renewal)}
 # In this order. Troubles mostly wait, so they run beside others.
 PARTS = {
-    "names": lambda life: troubles.part_names(life.cluster),
     "client": lambda life: life.beside(
         lambda cluster: troubles.part_client(cluster, life.folder)),
     "troubles": lambda life: life.beside(troubles.part_image, troubles.part_foreign,
@@ -188,11 +187,13 @@ PARTS = {
     "scale": at_cluster(part_scale), "pod": at_cluster(part_pod),
     "all-pods": at_cluster(part_all_pods),
     "rights": lambda life: life.beside(troubles.part_rights),
-    "disk": at_cluster(part_disk), "roll": part_roll, "drain": at_cluster(part_drain),
-    "operator": at_cluster(part_operator),
+    "disk": at_cluster(part_disk),
+    "rights-again": lambda life: life.beside(troubles.part_rights_again),
+    "roll": part_roll, "drain": at_cluster(part_drain), "operator": at_cluster(part_operator),
+    "names": lambda life: life.beside(troubles.part_names),
     "two": lambda life: troubles.part_two(life.cluster, operator_name())}
-# What must not have them beside it: it needs the rights, or says how long it took.
-ALONE = ("rights", "roll", "drain", "operator", "two", *OUTAGES)
+# These first wait for the troubles: they need the operator's rights, or disturb other clusters.
+AFTER_TROUBLES = ("rights", "rights-again", "drain", "operator", "names", *OUTAGES)
 
 
 # ---- installation
@@ -279,7 +280,7 @@ def live(life, parts, spec):
     life.write(files)
     try:
         for part in parts:
-            if part in ALONE:
+            if part in AFTER_TROUBLES:
                 life.join()
             say(f"part {part}")
             {**PARTS, **OUTAGES}[part](life)
@@ -292,7 +293,7 @@ def live(life, parts, spec):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--only", default=",".join(PARTS))
-    parser.add_argument("--keep", action="store_true")
+    parser.add_argument("--keep", action="store_true", default="ASPEN_KUBE_KEEP" in os.environ)
     parser.add_argument("--spec", type=json.loads, default={})
     arguments = parser.parse_args()
     kube.need()

@@ -178,7 +178,7 @@ def part_foreign(cluster):
 
 
 def part_rights(cluster):
-    """Without a permission the resource says which; with it again all goes on."""
+    """Without a permission the resource says which. Leaves its cluster to part_rights_again()."""
     roles = kube.get("clusterroles", labels="app.kubernetes.io/name=aspen")["items"]
     role = next(each for each in roles
                 if any("statefulsets" in rule["resources"] for rule in each["rules"]))
@@ -199,6 +199,11 @@ def part_rights(cluster):
              lambda: any("statefulsets" in text for text in events(other).values()), 30)
     finally:
         set_rules(rules)
+
+
+def part_rights_again(cluster):
+    """With the permission again, all goes on."""
+    other = Cluster(cluster.namespace, "unruled")
     took = other.wait_ready(3, 180)
     say(f"with its rights again: three members after {took:.1f} s")
     delete(other)
