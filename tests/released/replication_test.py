@@ -3,6 +3,7 @@
 0.5.0 whichever site is upgraded first, and those that 0.4.0 left in archives.
 Exit status 77: the released programs are missing."""
 import contextlib
+import itertools
 import os
 import pathlib
 import sys
@@ -19,7 +20,7 @@ import releases  # noqa: E402
 from sites import ALL, demote, expect_equal, follow, promote, wait_caught_up  # noqa: E402
 from standby_location_test import restored_keys, wait_archived, wait_backups  # noqa: E402
 from switchover_test import archived_moment  # noqa: E402
-from verdict import run_cases, run_main, skip_without, told  # noqa: E402
+from verdict import run_cases_together, run_main, skip_without, told  # noqa: E402
 
 PROGRAMS = tempfile.TemporaryDirectory(prefix="aspen-released-")
 
@@ -190,17 +191,20 @@ def a_timeline_of_unknown_end_needs_a_revision():
 
 
 def main():
-    run_cases((a_timeline_of_unknown_end_needs_a_revision, sampled_roles_end_with_their_timeline,
-               a_timeline_keeps_its_last_users_before_logs_without_a_journal,
-               a_move_that_the_base_backup_caught_needs_force,
-               a_prefix_that_may_be_incomplete_replaces_no_keys,
-               a_deleted_role_stays_deleted_when_continuous_backup_is_upgraded,
-               an_archived_standby_and_location_continue, an_archived_move_continues))
-    skip_without(releases.missing(releases.PREVIOUS))
-    releases.unpack(releases.PREVIOUS, PROGRAMS.name)
-    run_cases((the_released_follower_reads_change_logs_with_a_journal,))
-    for upgraded in (0, 1):
-        run_cases((a_standby_and_a_location_continue, a_killed_move_continues), upgraded)
+    calls = [(each,) for each in (
+        a_prefix_that_may_be_incomplete_replaces_no_keys, an_archived_move_continues,
+        a_move_that_the_base_backup_caught_needs_force, an_archived_standby_and_location_continue,
+        a_timeline_of_unknown_end_needs_a_revision, sampled_roles_end_with_their_timeline,
+        a_timeline_keeps_its_last_users_before_logs_without_a_journal,
+        a_deleted_role_stays_deleted_when_continuous_backup_is_upgraded)]
+    missing = releases.missing(releases.PREVIOUS)
+    if not missing:
+        releases.unpack(releases.PREVIOUS, PROGRAMS.name)
+        calls += itertools.product((a_standby_and_a_location_continue, a_killed_move_continues),
+                                   (0, 1))
+        calls.append((the_released_follower_reads_change_logs_with_a_journal,))
+    run_cases_together(calls, 2)
+    skip_without(missing)
 
 
 if __name__ == "__main__":
