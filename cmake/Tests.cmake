@@ -1,12 +1,13 @@
 # The functions that declare tests.
 #   aspen_test(NAME LABEL label [SHORT | EXTENDED] [TIMEOUT seconds] [SOURCES file...]
-#              [DEPS target...] [DEFINITIONS name...] [PARTS test=suites...] [COMPUTES] [ALONE])
+#              [DEPS target...] [DEFINITIONS name...] [PARTS test=suites...] [COMPUTES] [ALONE]
+#              [GIVES_WAY])
 #       the GoogleTest cases in the *_test.cc files of the current folder (or SOURCES), as one
 #       ctest; it exits 77 (skipped) when every test that ran was skipped. PARTS: suites that are
 #       a ctest of their own, as in tls_test=Tls*:Certificates*. COMPUTES: it gets -Og and jemalloc;
 #       in a shared program, the first test decides. The unit tests of a layer share the program
 #       LAYER_tests, and contract tests the program contract_tests, so that their headers are
-#       parsed once. With ALONE or another label, the program is NAME
+#       parsed once. With ALONE or another label, the program is NAME. GIVES_WAY: see below
 #   aspen_script_test(NAME LABEL label [SHORT | EXTENDED] [TIMEOUT s] [NEEDS target...] COMMAND ...)
 #       any other program as a ctest; exit status 77 means skipped. Its environment has ASPEN_BIN,
 #       the folder of the built programs, and ASPEN_SOURCE, the checkout
@@ -20,7 +21,8 @@
 #       others, on what those leave of the processors. All of label sim do
 # What may take longest starts first (COST), so that nothing long is left for the end.
 # For each processor tests/run has two `places`, and a `spare` one for the tests that give way.
-# Tests of real processes (interop) mostly wait, and take one place; the rest take two.
+# Tests of real processes (interop) and contract tests mostly wait, and take one place. The rest
+# take two, as do contract tests under a sanitizer.
 # tests/run selects tests, and the targets that they need, from tests.txt in the build folder.
 
 # The programs build without the test libraries; tests/run insists on them.
@@ -73,9 +75,11 @@ function(aspen_register_test name label timeout)
   endif()
   set(cost ${timeout})
   set(weight 2)
-  if(label MATCHES "^(interop|clients|images)$")
+  if(label MATCHES "^(interop|clients|images)$"
+     OR (label STREQUAL "contract" AND NOT ASPEN_SANITIZE))
     set(weight 1)
-  elseif(label MATCHES "^(unit|contract)$")
+  endif()
+  if(label MATCHES "^(unit|contract)$")
     set(cost 1)
   endif()
   set_tests_properties(${name} PROPERTIES LABELS ${label} SKIP_RETURN_CODE 77 TIMEOUT ${timeout}
@@ -111,7 +115,7 @@ function(aspen_test_program name computes)
 endfunction()
 
 function(aspen_test name)
-  cmake_parse_arguments(ARG "ALONE;COMPUTES;EXTENDED;SHORT" "LABEL;TIMEOUT"
+  cmake_parse_arguments(ARG "ALONE;COMPUTES;EXTENDED;GIVES_WAY;SHORT" "LABEL;TIMEOUT"
                         "SOURCES;DEFINITIONS;DEPS;PARTS" ${ARGN})
   if(NOT ARG_SOURCES)
     file(GLOB ARG_SOURCES CONFIGURE_DEPENDS *_test.cc)
@@ -140,6 +144,9 @@ function(aspen_test name)
     endforeach()
   endif()
   if(ARG_LABEL STREQUAL "sim")
+    set(ARG_GIVES_WAY ON)
+  endif()
+  if(ARG_GIVES_WAY)
     list(PREPEND program nice)
   endif()
   set(others "")
@@ -164,7 +171,7 @@ function(aspen_test name)
                    TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
     endif()
   endforeach()
-  if(ARG_LABEL STREQUAL "sim")
+  if(ARG_GIVES_WAY)
     aspen_tests_give_way(${tests})
   endif()
 endfunction()

@@ -57,10 +57,10 @@ target_link_libraries(fuzz PRIVATE ${modules})
 
 while(tests)
   list(POP_FRONT tests target mutations)
-  set(replay fuzz ${target} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${target}.hex)
+  set(replay nice $<TARGET_FILE:fuzz> ${target} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${target}.hex)
   aspen_script_test(fuzz_${target} LABEL contract NEEDS fuzz COMMAND ${replay})
   aspen_script_test(fuzz_${target}_mutations LABEL mutations EXTENDED NEEDS fuzz
                     COMMAND ${replay} --mutations ${mutations})
 endwhile()
-# The only slow ones start first.
-set_tests_properties(fuzz_operator_pass fuzz_client_call PROPERTIES COST 300)
+# The only slow ones.
+aspen_tests_give_way(fuzz_operator_pass fuzz_client_call)

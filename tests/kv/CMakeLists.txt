@@ -1,4 +1,4 @@
-aspen_test(kv_test LABEL unit
+aspen_test(kv_test GIVES_WAY LABEL unit
            SOURCES alarm_test.cc batch_fences_test.cc clean_test.cc command_test.cc digest_test.cc
                    erasure_test.cc floor_test.cc history_test.cc key_counts_test.cc layout_test.cc
                    lease_test.cc parts_test.cc recent_keys_test.cc replication_test.cc

@@ -5,6 +5,4 @@ if(NOT ASPEN_SANITIZE)
   target_compile_options(aspen_memory_kube PRIVATE ${ASPEN_SMALL})
 endif()
 
-aspen_test(operator_control_test LABEL unit DEPS aspen_memory_kube)
-# The longest unit test would otherwise run alone at the end.
-set_tests_properties(operator_control_test PROPERTIES COST 2)
+aspen_test(operator_control_test GIVES_WAY LABEL unit DEPS aspen_memory_kube)

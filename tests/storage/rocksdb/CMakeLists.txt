@@ -5,3 +5,5 @@ aspen_test(rocksdb_state_store_test LABEL contract
                    large_values_test.cc full_disk_test.cc
                    ${CMAKE_SOURCE_DIR}/tests/contract/state_store_contract.cc
            DEPS aspen_rocksdb aspen_test_checkout)
+# The longest contract test would otherwise run alone at the end.
+set_tests_properties(rocksdb_state_store_test PROPERTIES COST 2)
