@@ -22,7 +22,7 @@ from ports import free_ports
 
 START_WAIT_S = 60
 POLL_S = 0.02
-EXTRA_PAUSE_MAX_S = 0.3
+EXTRA_PAUSE_MAX_S = 0.5
 
 
 class ClusterError(Exception):
@@ -36,7 +36,7 @@ def children_cpu_s():
 
 def wait_until(condition, what, limit_s=START_WAIT_S):
     """The first true value of condition(); fails with `what` and the last exception."""
-    by = time.monotonic() + limit_s
+    began = time.monotonic()
     last = None
     while True:
         spent = children_cpu_s()
@@ -46,10 +46,12 @@ def wait_until(condition, what, limit_s=START_WAIT_S):
                 return value
         except (OSError, ValueError, subprocess.SubprocessError) as error:
             last = error
-        if time.monotonic() > by:
+        waited = time.monotonic() - began
+        if waited > limit_s:
             raise ClusterError(f"waited {limit_s} s: {what}" + (f" ({last})" if last else ""))
         # A condition that starts a program would otherwise take a processor from what it awaits.
-        time.sleep(POLL_S + min(children_cpu_s() - spent, EXTRA_PAUSE_MAX_S))
+        cost = children_cpu_s() - spent
+        time.sleep(POLL_S + (min(cost + waited / 4, EXTRA_PAUSE_MAX_S) if cost else 0))
 
 
 def remove_while_in_use(folder):
