@@ -241,10 +241,6 @@ class ApiServer:
         return 200, {"apiVersion": request.kind.api_version, "kind": request.kind.kind + "List",
                      "metadata": meta, "items": items}
 
-    def forget_pages(self):
-        with self._mutex:
-            self._pages.clear()
-
     def _manager(self, request):
         return request.query.get("fieldManager", "unknown")
 
