@@ -12,7 +12,12 @@ Result<std::string> decode_written_text(std::string_view bytes) {
     if (bytes[i - 1] != '\r' || bytes[i] == '\n') continue;
     return fail(Code::invalid_argument, "a line ends in CR alone: save the file with LF or CRLF");
   }
-  std::string text(bytes.substr(bytes.starts_with("\xef\xbb\xbf") ? 3 : 0));
+  if (bytes.contains('\x1a'))
+    return fail(Code::invalid_argument, "the file has a Ctrl-Z character: delete it");
+  constexpr std::string_view mark = "\xef\xbb\xbf";
+  std::string text(bytes.substr(bytes.starts_with(mark) ? mark.size() : 0));
+  if (text.starts_with(mark))
+    return fail(Code::invalid_argument, "the file has two byte order marks: delete them");
   std::erase(text, '\r');
   return text;
 }

@@ -24,6 +24,8 @@ TEST(WrittenText, OtherEncodingsAreRefusedByName) {
   for (const std::string& bytes : {"\xff\xfe\0\0a\0\0\0"s, "\xff\xfex\0"s, "\0a"s, "name\0"s})
     EXPECT_TRUE(std::string(decode_written_text(bytes).error().what).ends_with("as UTF-8"));
   EXPECT_TRUE(std::string(decode_written_text("a\rb\r").error().what).ends_with("LF or CRLF"));
+  EXPECT_TRUE(std::string(decode_written_text("a\x1a").error().what).contains("Ctrl-Z"));
+  EXPECT_TRUE(std::string(decode_written_text("\ufeff\ufeffa").error().what).contains("two byte"));
 }
 
 TEST(WrittenText, BlanksAndEmptyLinesAtTheEndAreNothing) {

@@ -12,6 +12,7 @@
 
 #include "node/base/limits.h"
 #include "node/base/quantity.h"
+#include "node/base/written_text.h"
 #include "node/platform/posix/written_file.h"
 
 namespace aspen::security {
@@ -82,8 +83,11 @@ tl::expected<EtcdJwt, std::string> with_keys(const std::string& algorithm,
        {std::pair("pub-key", &public_pem), std::pair("priv-key", &private_pem)}) {
     if (pem->empty()) continue;
     SigningKey read = signing_key(*pem);
-    if (!JwtKey{algorithm, read}.verifies(algorithm))
-      return tl::unexpected(name + (": expected an unencrypted PEM key for " + algorithm));
+    if (!JwtKey{algorithm, read}.verifies(algorithm)) {
+      const Result<std::string> text = decode_written_text(*pem);
+      return tl::unexpected(name + (": expected an unencrypted PEM key for " + algorithm) +
+                            (text ? "" : std::string("; ") + text.error().what));
+    }
     if (key != nullptr && ::EVP_PKEY_eq(key.get(), read.get()) != 1) {
       return tl::unexpected<std::string>("pub-key and priv-key do not belong together");
     }

@@ -146,7 +146,9 @@ std::string setting(const Section& section, const std::string& name) {
 tl::expected<std::string, std::string> read_token(const std::string& path) {
   const auto content = read_file(path);
   if (!content) return tl::unexpected(path + ": " + content.error().message());
-  const std::string_view token = trimmed(*content);
+  const Result<std::string> text = decode_written_text(*content);
+  if (!text) return tl::unexpected(path + ": " + text.error().what);
+  const std::string_view token = trimmed(*text);
   if (token.empty()) return tl::unexpected(path + ": the token file is empty");
   return std::string(token);
 }

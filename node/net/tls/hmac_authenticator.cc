@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <ranges>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -17,30 +18,38 @@ namespace aspen::net::tls {
 
 namespace {
 
-// Whether it begins as UTF-16 or UTF-32 does: with a byte order mark, or with ASCII characters.
+// UTF-16 or UTF-32: it has a byte order mark, begins with ASCII, or has the letters of an alphabet.
 bool is_wide_text(std::string_view bytes) {
+  const auto small_at = [bytes](std::ptrdiff_t first) {
+    return std::ranges::all_of(bytes | std::views::drop(first) | std::views::stride(2),
+                               [](unsigned char byte) { return byte < 0x20; });
+  };
   std::string zeros;  // of the first four bytes
   for (const char byte : bytes.substr(0, 4)) zeros += byte == '\0' ? '0' : '-';
   const std::string_view marked = bytes.substr(zeros == "00--" ? 2 : 0);
   return marked.starts_with("\xff\xfe") || marked.starts_with("\xfe\xff") || zeros == "0-0-" ||
-         zeros == "-0-0" || zeros == "000-" || zeros == "-000";
+         zeros == "-0-0" || zeros == "000-" || zeros == "-000" || small_at(0) || small_at(1);
+}
+
+// Whether an editor would show it as text. Random bytes of a secret's length nearly never are.
+bool looks_like_text(std::string bytes) {
+  if (is_wide_text(bytes)) return true;
+  std::erase_if(bytes, [](char c) { return c == '\0' || c == '\r' || c == '\x1a'; });
+  return is_readable(bytes);
 }
 
 // Text counts without trailing blanks, and random bytes without line ends behind them.
-// Safety: what an editor shows as text is never taken as random bytes. It would silently be another
-// secret than the same text in a clean file.
+// Safety: text is never taken as random bytes. It would silently be another secret than the same
+// text in a clean file.
 Result<std::string> secret_of(const std::string& bytes) {
   const Result<std::string> text = decode_written_text(bytes);
   if (text && is_readable(*text)) return std::string(without_trailing_blanks(*text));
-  if (is_wide_text(bytes))
-    return fail(Code::invalid_argument, "the secret is UTF-16 or UTF-32: save it as UTF-8");
-  std::string shown = bytes;
-  std::erase_if(shown, [](char c) { return c == '\r' || c == '\x1a'; });
-  if (is_readable(shown)) {
-    return text ? fail(Code::invalid_argument, "the secret has a Ctrl-Z character: delete it")
-                : text;
-  }
-  return bytes.substr(0, bytes.find_last_not_of("\r\n") + 1);
+  if (is_blank_secret(bytes) || !looks_like_text(bytes))
+    return bytes.substr(0, bytes.find_last_not_of("\r\n") + 1);
+  return fail(Code::invalid_argument,
+              std::string(text ? "the file is UTF-16, or has control characters: save it as UTF-8"
+                               : text.error().what) +
+                  ". If the peer secrets then differ, restart all members together with that file");
 }
 
 // Editors save letters beyond ASCII in several ways. Random bytes nearly always hold controls, too.

@@ -35,18 +35,28 @@ std::size_t occurrences(std::string_view text, std::string_view mark) {
   return count;
 }
 
+// Concatenated files keep their byte order marks, and Windows' `copy` appends a Ctrl-Z.
+std::string without_file_marks(std::string_view content) {
+  std::string text(content);
+  replace_all(text, byte_order_mark, "");
+  std::erase(text, '\x1a');
+  return text;
+}
+
 // Safety: OpenSSL skips whatever is no block, such as DER, UTF-16 or an indented BEGIN. So a PEM
 // file must be text, and each BEGIN and each END must belong to a block, or a CA or a revocation
 // list would be dropped.
 Result<std::vector<Block>> blocks_of(std::string_view content) {
   if (content.starts_with("\xff\xfe") || content.starts_with("\xfe\xff"))
     return fail(Code::invalid_argument, "the file is UTF-16 or UTF-32: save it as UTF-8");
-  if (!content.contains(begin_mark)) return std::vector{Block{"", false, std::string(content)}};
-  Result<std::string> decoded = decode_written_text(content);
+  Block narrow{"", false, std::string(content)};
+  std::erase(narrow.der, '\0');  // so that wide PEM without that mark is not taken for DER
+  if (!narrow.der.contains(begin_mark)) return std::vector{Block{"", false, std::string(content)}};
+  const Block joined{"", false, without_file_marks(content)};
+  Result<std::string> decoded = decode_written_text(joined.der);
   if (!decoded) return tl::unexpected(decoded.error());
   Block whole{"", false, *std::move(decoded)};
   std::string& text = whole.der;
-  replace_all(text, byte_order_mark, "");  // of concatenated files
   const BioPtr bio(::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
   std::vector<Block> blocks;
   const std::size_t marked = std::max(occurrences(text, begin_mark), occurrences(text, end_mark));
@@ -97,8 +107,8 @@ bool describes(std::string text, const Block& block) {
 
 // Whether a PEM file has text that is no comment, and no description of the block after it.
 // Safety: such text may stand where a list was to be, as the error page of its download does.
-bool has_stray_text(std::string text, std::span<const Block> blocks) {
-  replace_all(text, byte_order_mark, "");
+bool has_stray_text(std::string_view content, std::span<const Block> blocks) {
+  const std::string text = without_file_marks(content);
   std::string description;
   bool in_block = false;
   for (const std::string_view line : split_at(text, "\n")) {
@@ -200,8 +210,7 @@ Result<void> check_pem_blocks(std::string_view content) {
 std::vector<CrlPtr> parse_crls(std::string_view content) {
   std::vector<CrlPtr> lists;
   const Result<std::vector<Block>> blocks = blocks_of(content);
-  if (!blocks || (content.contains(begin_mark) && has_stray_text(std::string(content), *blocks)))
-    return {};
+  if (!blocks || (content.contains(begin_mark) && has_stray_text(content, *blocks))) return {};
   for (const Block& block : *blocks) {
     if (block.label == PEM_STRING_X509 && decode_der<CertificatePtr, &::d2i_X509>(block.der))
       continue;

@@ -2,6 +2,10 @@
 #include "node/backup/s3/profile.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
 
 namespace aspen::backup::s3 {
 namespace {
@@ -28,6 +32,15 @@ TEST(Profile, NamesAMalformedLineWithoutQuotingIt) {
     EXPECT_TRUE(sections.error().starts_with("line 2: expected")) << sections.error();
     EXPECT_EQ(sections.error().find("secret"), std::string::npos);
   }
+}
+
+TEST(Profile, ReadsATokenFileAsOtherTextFiles) {
+  const std::string path = testing::TempDir() + "aspen-token-" + std::to_string(::getpid());
+  std::ofstream(path) << "\ufefftok.en\r\n";
+  EXPECT_EQ(read_token(path).value(), "tok.en");
+  std::ofstream(path) << std::string("\xff\xfet\0", 4);
+  EXPECT_TRUE(read_token(path).error().ends_with("save it as UTF-8"));
+  std::filesystem::remove(path);
 }
 
 TEST(Profile, RefusesTokenFilesThatHoldNoToken) {

@@ -55,6 +55,7 @@ def unusable_passwords_are_explained(cluster, root):
     for password, words, reason in (
             (b"secret", ("user", "passwd", "b", "--new-password-file"), "--no-password"),
             (b"secret\r\r\n", ("user", "add", "c", "--new-password-file"), "CR alone"),
+            (b"secret\x1a", ("user", "add", "c", "--new-password-file"), "Ctrl-Z"),
             ("secret".encode("utf-16-le"), ("user", "list", "--password-file"), "UTF-16"),
             (b"caf\xe9", ("user", "add", "c", "--new-password-file"), "must be UTF-8"),
             (b"caf\xe9", ("user", "list", "--password-file"), "must be UTF-8")):

@@ -73,8 +73,16 @@ TEST(HmacAuthenticator, TextInAnotherEncodingIsRefusedAndNeverAnotherSecret) {
   for (const std::string& bytes :
        {little, big, "\xff\xfe" + little, "\xfe\xff" + big, "\xff\xfe" + secret, little32, big32,
         std::string("\xff\xfe\0\0", 4) + little32, std::string("\0\0\xfe\xff", 4) + big32}) {
-    EXPECT_TRUE(refusal_of(bytes).contains("UTF-16 or UTF-32")) << testing::PrintToString(bytes);
+    EXPECT_TRUE(refusal_of(bytes).contains("UTF-16")) << testing::PrintToString(bytes);
   }
+  std::string cyrillic;
+  for (const char c : secret) cyrillic.append({c, '\x04'});
+  for (const std::string& bytes : {cyrillic, '\x04' + cyrillic.substr(0, cyrillic.size() - 1),
+                                   secret + std::string("\r\0\n\0", 4)}) {
+    EXPECT_TRUE(refusal_of(bytes).contains("UTF-16")) << testing::PrintToString(bytes);
+  }
+  EXPECT_TRUE(refusal_of("\ufeff\ufeff" + secret).contains("two byte order marks"));
+  EXPECT_TRUE(refusal_of(little32).contains("restart all members together"));
   EXPECT_TRUE(refusal_of(secret + "\x1a").contains("Ctrl-Z"));
   EXPECT_TRUE(refusal_of(secret + "\rmore").contains("CR alone"));
 }

@@ -55,7 +55,11 @@ TEST_F(Pem, TheCheckOfBlocksNamesTheEncodingOrTheLineEnds) {
     return checked ? "" : checked.error().what;
   };
   EXPECT_EQ(error_of(block), "");
-  EXPECT_TRUE(error_of(as_utf16(block)).contains("UTF-16"));
+  std::string utf32;
+  for (const char c : block) utf32.append({'\0', '\0', '\0', c});
+  for (const std::string& wide :
+       {as_utf16(block), as_utf16(block).substr(2), utf32, std::string("\0\0\xfe\xff", 4) + utf32})
+    EXPECT_TRUE(error_of(wide).contains("UTF-16 or UTF-32"));
   EXPECT_TRUE(error_of("# a list\r" + block).contains("CR alone"));
 }
 
@@ -65,6 +69,7 @@ TEST_F(Pem, CertificatesAreFoundHoweverTheFileWasSaved) {
       "\xef\xbb\xbf" + both,
       replaced(both, "\n", "\r\n"),
       both + "\n \n\t\n",
+      "\ufeff\ufeff" + both + "\x1a",
       both.substr(0, both.size() - 1),
       "subject=CN = M\xfcller\nissuer=CN = authority\n" + both,
       one.key + both,

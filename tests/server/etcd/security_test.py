@@ -247,12 +247,15 @@ class Tls(SecurityTest):
 
     def test_wrong_values_stop_the_start(self):
         tokens = f"--auth-token=jwt,pub-key={path('a.crt')},sign-method="
+        with open(path("a.key")) as key, open(path("wide.key"), "w", encoding="utf-16") as wide:
+            wide.write(key.read())
         for flags, text in (
                 ([*mutual_tls(), "--client-crl-file", path("ca.crt")], "revocation lists"),
                 (["--cipher-suites=TLS_OTHER"], "cipher suite"),
                 ([tokens + "none"], "sign-method"),
                 ([tokens + "RS256"], "key for RS256"),
                 ([tokens + "ES256,priv-key=" + path("b.key")], "do not belong together"),
+                ([tokens + "ES256,priv-key=" + path("wide.key")], "save it as UTF-8"),
                 (["--max-request-bytes=-1"], "max-request-bytes")):
             member, = self.start([*server_tls(), *flags], client="https", ready=False)
             self.assertNotEqual(member.wait_exit(), 0)
