@@ -38,7 +38,8 @@ inline constexpr Error error_late{Code::deadline_before_send, "etcdserver: reque
 inline constexpr Error error_no_leader{Code::no_leader, "etcdserver: no leader"};
 inline constexpr Error error_estranged{
     Code::no_leader,
-    "etcdserver: no leader: the other members do not recognize this node; ask another node"};
+    "etcdserver: no leader: the other members do not recognize this node, or run a release older "
+    "than 0.5.0; ask another node"};
 // Its state may lie behind what this member answered before it started.
 inline constexpr Error error_stale{
     Code::unavailable,
