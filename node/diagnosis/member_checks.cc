@@ -85,6 +85,19 @@ std::string certificates_ending(const Survey& survey, UnixSeconds time) {
   return text;
 }
 
+void check_certificate_reloads(const Survey& survey, Findings& out) {
+  const std::string names = names_where(survey, [](const MemberSurvey& member) {
+    return std::ranges::any_of(member.metrics, [](const auto& series) {
+      return series.first.starts_with("aspen_certificate_reload_failing") && series.second > 0;
+    });
+  });
+  if (names.empty()) return;
+  out.push_back({"certificate_reload", Severity::warning,
+                 fmt::format("The new TLS files of {} were refused.", names),
+                 "The old certificate, CAs and revocation lists stay in use.",
+                 "Correct the files; the log line `certificate reload failed` gives the reason."});
+}
+
 bool is_outdated(const MemberSurvey& member) {
   const std::string minor = member.version.substr(0, 4);
   return minor == "0.1." || minor == "0.2." || minor == "0.3." || minor == "0.4.";
@@ -244,6 +257,7 @@ void check_readiness(const Survey& survey, Findings& out) {
 }
 
 void check_certificates(const Survey& survey, Findings& out) {
+  check_certificate_reloads(survey, out);
   UnixSeconds first = INT64_MAX;
   const std::string names = names_where(survey, [&](const MemberSurvey& member) {
     const UnixSeconds expiry = member.certificate_expiry().value_or(INT64_MAX);

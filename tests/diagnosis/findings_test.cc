@@ -85,6 +85,15 @@ TEST(Findings, CriticalOnesComeFirstAndThenCausesBeforeSymptoms) {
             "cpu_throttling lagging_member certificate_expiry stale_backup mixed_versions");
 }
 
+TEST(Findings, RefusedTlsFilesAreNamedUntilTheyAreCorrected) {
+  Survey survey = healthy();
+  double& failing = survey.members[1].metrics["aspen_certificate_reload_failing{use=\"client\"}"];
+  failing = 1;
+  EXPECT_EQ(checks_of(survey), "certificate_reload");
+  failing = 0;
+  EXPECT_EQ(checks_of(survey), "");
+}
+
 TEST(Findings, AMemberThatTheOthersRefuseForItsReleaseIsNamed) {
   Survey survey = healthy();
   survey.members[1].version = "0.5.0";

@@ -74,6 +74,10 @@ FileCertificates::FileCertificates(Options options, Ports ports)
       reload_failures_(ports.telemetry.counter(
           {"aspen_certificate_reload_failures_total",
            "Total number of certificate reloads that failed and left the old certificate in use.",
+           labels(options_.use)})),
+      reload_failing_(ports.telemetry.gauge(
+          {"aspen_certificate_reload_failing",
+           "Whether the current TLS files were refused, so that older ones are in use.",
            labels(options_.use)})) {
   reload_failures_.add(0);
 }
@@ -143,6 +147,7 @@ void FileCertificates::adopt(AcceptedCertificates accepted) {
   certificates->since = ports_.clock.now();
   expiry_ = std::move(accepted.expiry);
   warned_of_expiry_ = false;
+  reload_failing_.set(0);
   expiry_seconds_.set(static_cast<double>(expiry_.at.ns) / 1e9);
   const std::lock_guard lock(current_mutex_);
   current_ = certificates;
@@ -164,6 +169,7 @@ void FileCertificates::poll() {
   if (!accepted && again) return;
   if (!accepted) {
     reload_failures_.add(1);
+    reload_failing_.set(1);
     ports_.log.warn(
         component,
         "certificate reload failed; the old certificate, CAs and revocation lists stay in use",

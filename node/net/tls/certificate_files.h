@@ -5,7 +5,7 @@
 // Connections that exist keep what they were made with.
 //
 // Metrics: aspen_certificate_expiry_seconds{use}, when the certificate in use expires, in Unix
-// time; aspen_certificate_reload_failures_total{use}.
+// time; aspen_certificate_reload_failures_total{use}; aspen_certificate_reload_failing{use}.
 //
 // Owner: the assembly. Any thread. Bound: limits::certificate_file_bytes_max a file.
 #pragma once
@@ -80,6 +80,7 @@ class FileCertificates final : public CertificateSource {
   Ports ports_;
   Gauge& expiry_seconds_;
   Counter& reload_failures_;
+  Gauge& reload_failing_;
   bool tolerates_ = false;  // constant after load()
 
   std::mutex poll_mutex_;  // one poll at a time; guards the four below

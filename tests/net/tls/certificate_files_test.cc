@@ -327,9 +327,11 @@ TEST_F(CertificateFiles, BadRenewalKeepsTheOldAndIsToldOnce) {
   EXPECT_EQ((*files)->current(), before);
   EXPECT_EQ(log.count("no such file"), 1U);
   EXPECT_EQ(failures(), 2);
+  EXPECT_EQ(telemetry.value("aspen_certificate_reload_failing use=peer"), 1);
   const Issued good = authority.issue(spec());
   write(good, authority.certificate());
   poll_twice(**files);
+  EXPECT_EQ(telemetry.value("aspen_certificate_reload_failing use=peer"), 0);
   EXPECT_EQ((*files)->current()->chain, good.certificate);
 }
 
