@@ -30,10 +30,10 @@ RELEASE = "aspen"
 
 
 class Writers(WriterProcess):
-    def __init__(self, cluster, files):
+    def __init__(self, cluster, files, *flags):
         # A test that sets the election timeout tolerates stalls, and so must its clients.
         settings = cluster.resource()["spec"].get("settings", {})
-        flags = ["--long-timeout"] if "electionTimeout" in settings else []
+        flags += ("--long-timeout",) if "electionTimeout" in settings else ()
         super().__init__(kube.BINARIES, "--endpoints", cluster.endpoint(), *kube.tls_flags(files),
                          *flags)
         super().mark()
@@ -254,7 +254,7 @@ class Life:
     def write(self, files):
         """From here on with these credentials."""
         self.end_writers()
-        self.writers = Writers(self.cluster, files)
+        self.writers = Writers(self.cluster, files, "--light")
 
     def look_at_operator(self):
         """Parts end its pod. What ends in a pod that stays did so by itself, or a probe did it."""

@@ -25,8 +25,6 @@ using namespace std::chrono_literals;
 
 // Between two acknowledged writes, of whichever clients: longer is a pause that people notice.
 constexpr auto noticed = 200ms;
-// They leave the machine to what happens, but no gap is missed.
-constexpr auto pause = 20ms;
 constexpr auto retry_pause = 10ms;
 
 struct Figures {
@@ -88,9 +86,15 @@ std::unique_ptr<aspen::client::Client> connect(const aspen::client::Options& opt
   std::exit(2);
 }
 
-void write(const aspen::client::Options& options, const std::string& prefix, Record& record,
+struct Load {
+  aspen::client::Options options;
+  // After a write. It leaves the machine to what happens, but no gap is missed.
+  std::chrono::milliseconds pause = 20ms;
+};
+
+void write(const Load& load, const std::string& prefix, Record& record,
            const std::atomic<bool>& stopping) {
-  const auto client = connect(options);
+  const auto client = connect(load.options);
   for (std::uint64_t i = 0; !stopping; ++i) {
     etcdserverpb::PutRequest request;
     request.set_key(prefix + std::to_string(i));
@@ -101,7 +105,7 @@ void write(const aspen::client::Options& options, const std::string& prefix, Rec
     } else {
       record.failed(response.error().message);
     }
-    std::this_thread::sleep_for(response ? pause : retry_pause);
+    std::this_thread::sleep_for(response ? load.pause : retry_pause);
   }
 }
 
@@ -167,7 +171,8 @@ int look(aspen::client::Client& client, const std::string& prefix, const Record&
 
 int main(int argc, char** argv) {
   CLI::App app("Clients that write while something happens to their cluster");
-  aspen::client::Options options;
+  Load load;
+  aspen::client::Options& options = load.options;
   options.timeout = std::chrono::seconds(2);
   std::string endpoints;
   std::string prefix = "writers/";
@@ -180,6 +185,8 @@ int main(int argc, char** argv) {
   app.add_option("--prefix", prefix, "of all keys");
   app.add_flag_callback(
       "--long-timeout", [&] { options.timeout = 20s; }, "requests time out after 20 s, not 2 s");
+  app.add_flag_callback(
+      "--light", [&] { load.pause = 100ms; }, "pause for 100 ms after a write, not 20 ms");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
@@ -191,7 +198,7 @@ int main(int argc, char** argv) {
   std::vector<std::jthread> threads;
   for (std::size_t i = 0; i < clients; ++i) {
     threads.emplace_back(
-        [&, i] { write(options, prefix + std::to_string(i) + "/", record, stopping); });
+        [&, i] { write(load, prefix + std::to_string(i) + "/", record, stopping); });
   }
   std::string command;
   while (std::getline(std::cin, command) && command != "end") {
