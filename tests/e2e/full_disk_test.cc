@@ -109,9 +109,12 @@ class FullDisk : public testing::Test {
     return metrics.body.find("\naspen_disk_full 1\n") != std::string::npos;
   }
 
-  // A node may have measured its disk halfway through fill(), and then still passes puts on.
-  [[nodiscard]] bool starts_refusing(std::size_t node) {
-    return eventually([&] { return !cluster.put(node, "passed on", "1").ok(); });
+  // A node may have measured its disk halfway through fill(), and then still passes puts on. It
+  // falls behind if it cannot store one of them.
+  void expect_it_starts_refusing(std::size_t node) {
+    ASSERT_TRUE(eventually([&] { return !cluster.put(node, "passed on", "1").ok(); }));
+    const std::string why = cluster.put(node, "refused", "1").error_message();
+    EXPECT_TRUE(why == refusal || why.contains("has fallen behind")) << why << cluster.log(node);
   }
 
   void expect_refused(std::size_t node) {
@@ -140,8 +143,7 @@ TEST_F(FullDisk, OfAFollowerHoldsNobodyUpAndItCatchesUp) {
   const std::size_t follower = (leader + 1) % TestCluster::node_count;
   fill(follower);
   ASSERT_TRUE(eventually([&] { return says_full(follower); }));
-  ASSERT_TRUE(starts_refusing(follower));
-  expect_refused(follower);
+  expect_it_starts_refusing(follower);
   // More than its log could take.
   const std::string value(500'000, 'v');
   for (int i = 0; i < 80; ++i) {
@@ -193,8 +195,7 @@ TEST_F(FullDisk, OfTheLeaderMovesTheLeadership) {
   const grpc::Status status = cluster.put(follower, "during", "1");
   EXPECT_TRUE(status.ok()) << status.error_message() << cluster.log(leader);
   EXPECT_NE(cluster.await_leader(), leader);
-  ASSERT_TRUE(starts_refusing(leader));
-  expect_refused(leader);
+  expect_it_starts_refusing(leader);
   EXPECT_EQ(cluster.get(leader, "during"), "1");
   make_room(leader);
   EXPECT_TRUE(cluster.eventually_put(leader, "again", "1"));

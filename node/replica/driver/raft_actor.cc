@@ -8,6 +8,7 @@
 #include "node/base/failpoint.h"
 #include "node/base/limits.h"
 #include "node/replica/driver/gauges.h"
+#include "node/replica/driver/standing_facts.h"
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
 #include "node/replica/state/alarms.h"
@@ -16,7 +17,6 @@
 namespace aspen::replica {
 
 namespace {
-constexpr std::uint64_t ticks_per_publication = 10;
 constexpr std::uint64_t ticks_per_look = 50;  // at members that are not bound, or silent
 constexpr Duration join_refusal_log_interval = std::chrono::seconds(30);
 // Freshness asks the leader every second.
@@ -133,6 +133,7 @@ void RaftActor::on(LogDone&& message, Context&) noexcept {
   if (!is_current(message.boot)) return;
   ASPEN_FAILPOINT("raftAfterSave");
   consensus_.core->step(raft::LogDurable{message.io});
+  if (hard_state_write_ <= message.io) hard_state_write_ = raft::IoId();
   proposals_.written(message.io);
   hand_overs_.disks().own_disk_holds(message.io, consensus_.now());
   parked_.release(message.io, consensus_.casts);
@@ -216,6 +217,7 @@ void RaftActor::batch_end(Context& context) noexcept {
   }
   hand_overs_.note_others();
   update_serving();
+  if (proposals_.route_held()) flush_casts();
   schedule_held(context);
 }
 
@@ -273,7 +275,7 @@ void RaftActor::dispatch(raft::Effects&& effects) noexcept {
 
 void RaftActor::apply_and_read(const std::vector<raft::ReadGrant>& grants) noexcept {
   ExecuteReads local = reads_.take_local();
-  ExecuteReads granted = reads_.take_granted(grants);
+  ExecuteReads granted = reads_.take_granted(grants, feed_.through());
   read_index_ = std::max(read_index_, granted.index);
   if (std::optional<ApplyCommitted>& apply = feed_.next()) {
     const Instant now = consensus_.now();
@@ -322,6 +324,7 @@ void RaftActor::write(raft::LogIo&& io) noexcept {
     ASPEN_ASSERT(installation_.has_value());
     installation_->reset_by(io);
   }
+  if (io.hard_state) hard_state_write_ = io.id;
   hand_overs_.note_write(io);
   proposals_.writing(io);
   space_.writing(io);
@@ -404,7 +407,6 @@ void RaftActor::seal() noexcept {
   consensus_.soft.leader = NodeId();
   consensus_.soft.role = raft::RoleState::follower;
   // What the leader has got already may still be answered while there are links.
-  reads_.await_leader();
   fail_waiting(error_removed);
   publish_health();
 }
@@ -423,7 +425,10 @@ void RaftActor::record_incidents() noexcept {
 
 void RaftActor::every_tenth_tick() noexcept {
   const Instant now = consensus_.now();
-  if (consensus_.core.has_value()) measure_disk();  // first: puts may wait for its result
+  if (consensus_.core.has_value()) {
+    measure_disk();  // first: puts may wait for its result
+    check_log_lag();
+  }
   update_serving();
   expire_requests();
   if (roster_.ended(now)) fail_requests(error_removed);
@@ -449,7 +454,7 @@ Standing RaftActor::standing() const noexcept {
   facts.initialised = identity.initialised();
   facts.removed = identity.removed;
   facts.draining = ports_.memory->draining;
-  facts.corrupt = place_.corrupt();
+  facts.serving = serving_;
   facts.damage = repair_.damage();
   facts.waits_for_room = opening_.waits_for_room;
   facts.doubt = place_.doubt;
@@ -458,7 +463,6 @@ Standing RaftActor::standing() const noexcept {
     // The other members cannot see that data, and take this node for one that has lost its disk.
     if (ports_.has_etcd_data && !facts.doubt.empty()) facts.doubt = facts.waiting;
   }
-  facts.replaces_state = place_.replaces_state;
   facts.full_disk = disk_->decision().full ? disk_->describe() : quota_.words();
   facts.space_warning = space_warning();
   facts.space_affects_member = !without_space().empty();
@@ -468,10 +472,9 @@ Standing RaftActor::standing() const noexcept {
   const Instant now = consensus_.now();
   const Freshness& freshness = reads_.freshness();
   StandingFacts::Replica replica;
-  replica.has_leader = consensus_.soft.leader.value != 0;
   replica.no_leader = search_.reason(consensus_.core->config(), identity.self.id, now);
   replica.applied = feed_.applied();
-  replica.committed = std::max(consensus_.core->metrics().commit.index, freshness.awaited());
+  replica.committed = committed();
   if (freshness.as_of()) replica.age = now - *freshness.as_of();
   facts.replica = std::move(replica);
   return standing_of(facts);
@@ -497,7 +500,7 @@ void RaftActor::publish_health() noexcept {
       .in_service = now.phase == NodePhase::running,
       .leaderless = runs && consensus_.soft.leader.value == 0,
       .serializable = serving_.serves(RequestClass::local_status_read),
-      .linearizable = now.current && serving_.serves(RequestClass::status_read),
+      .linearizable = now.current,
       .learner = own != nullptr && own->role == Role::learner,
       .corrupt = place_.corrupt(),
       .no_space = !without_space().empty() || any_raised(place_.alarms, kv::AlarmKind::no_space),

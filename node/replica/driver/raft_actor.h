@@ -28,6 +28,7 @@
 #include "node/replica/driver/parked.h"
 #include "node/replica/driver/replica_ports.h"
 #include "node/replica/driver/serving.h"
+#include "node/replica/log/log_lag.h"
 #include "node/replica/log/log_reads.h"
 #include "node/replica/members/control_service.h"
 #include "node/replica/members/hand_overs.h"
@@ -115,6 +116,8 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void on(StateInstalled&& message, Context& context) noexcept;
 
  private:
+  static constexpr std::uint64_t ticks_per_publication = 10;
+
   struct Gauges;
   // While the log is being opened.
   struct Opening {
@@ -145,6 +148,9 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
 
   // ---- raft_actor_requests.cc
   void update_serving() noexcept;
+  // As far as this member knows. Precondition: the log is open.
+  [[nodiscard]] Index committed() const noexcept;
+  void check_log_lag() noexcept;
   [[nodiscard]] std::optional<Error> refusal(RequestClass request, Instant deadline) const noexcept;
   void complete(const raft::Completion& completion) noexcept;
   void deliver(ControlService::Answer&& answer) noexcept;
@@ -246,6 +252,8 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   Stall refused_snapshot_;
   Instant next_overtaken_log_;
   Instant next_free_space_at_;
+  LogLag log_lag_;
+  raft::IoId hard_state_write_;  // the newest of a term or vote; 0 once it is durable
   LogReads log_reads_;
   ParkedMessages parked_;
   Coalescer coalescer_;

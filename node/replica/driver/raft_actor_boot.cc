@@ -24,6 +24,8 @@ constexpr Duration place_timeout = std::chrono::seconds(5);
 
 // Within the newest log segment, where a purge frees no space. See permit_purge() for the others.
 constexpr std::uint64_t purge_entries = 64;
+// A second: with a short election timeout, one slow sync is no reason to send clients away.
+constexpr std::uint64_t lag_checks_min = 10;
 
 std::uint32_t ticks_of(Duration duration) {
   const auto ticks = duration / raft_tick_interval;
@@ -58,6 +60,8 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
       consensus_{ports.clock},
       disk_(ports.disk),
       space_(consensus_, ports_.memory->space),
+      log_lag_(
+          std::max(ticks_of(options.election_timeout) / ticks_per_publication, lag_checks_min)),
       feed_(options.apply_backlog_bytes_max),
       lease_clock_(options.election_timeout),
       quota_(options.quota_bytes),
@@ -78,7 +82,7 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
                    gauges_->slow_disk_transfers}),
       admission_({consensus_, place_, feed_, lease_clock_, ports_.memory->peer_formats, *disk_,
                   space_, quota_, *ports_.policy}),
-      proposals_({consensus_, place_, admission_, lease_clock_, ports.peers, ports.log,
+      proposals_({consensus_, place_, serving_, admission_, lease_clock_, ports.peers, ports.log,
                   gauges_->proposals_failed}),
       renewals_(proposals_, *ports_.policy),
       reads_(consensus_, place_, ports_.memory->freshness, gauges_->slow_reads),

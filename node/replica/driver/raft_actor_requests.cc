@@ -12,16 +12,6 @@ namespace {
 
 constexpr Duration own_request_timeout = std::chrono::seconds(5);
 
-RequestClass class_of(const Propose& write) {
-  const Result<kv::CommandTraits> traits =
-      write.traits ? *write.traits : kv::decode_traits(write.request);
-  if (!traits) return RequestClass::put;
-  if (traits->changes_alarms)
-    return write.from_client ? RequestClass::alarm : RequestClass::control;
-  if (!write.from_client) return RequestClass::own_write;
-  return traits->frees_space ? RequestClass::removal : RequestClass::put;
-}
-
 bool reads_data(const ReadOperation& operation) noexcept {
   return std::holds_alternative<kv::RangeRequest>(operation) ||
          std::holds_alternative<kv::TxnRequest>(operation) ||
@@ -44,6 +34,7 @@ void RaftActor::update_serving() noexcept {
       .has_leader = consensus_.soft.leader.value != 0,
       .search_failure = search_.failure(now),
       .caught_up = freshness.caught_up(),
+      .lags = log_lag_.exceeded(feed_.through()),
       .outdated = has_others && freshness.outdated_for(now) > options_.election_timeout,
       .corrupt = place_.corrupt(),
       .replaces_state = place_.replaces_state,
@@ -53,13 +44,29 @@ void RaftActor::update_serving() noexcept {
           open && (quota_.exceeded() || admission_.lacks_space(Admission::Source::local))};
 }
 
+Index RaftActor::committed() const noexcept {
+  return std::max(consensus_.core->metrics().commit.index, reads_.freshness().awaited());
+}
+
+// Until this member has stored its leader's term, it can ask the leader nothing. But that term
+// begins with an entry, which this member lacks.
+void RaftActor::check_log_lag() noexcept {
+  if (consensus_.soft.leader.value == 0) return;
+  const Index stored = feed_.through();
+  const bool lacks_term = hard_state_write_ != raft::IoId() && !consensus_.leads();
+  log_lag_.check(std::max(committed(), lacks_term ? Index(stored.value + 1) : stored), stored);
+}
+
 std::optional<Error> RaftActor::refusal(RequestClass request, Instant deadline) const noexcept {
   const std::optional<Error> refused = serving_.refusal(request);
   return !refused && deadline <= consensus_.now() ? error_late : refused;
 }
 
 void RaftActor::on(Propose&& message, CommandResponder&& responder, Context&) noexcept {
-  const std::optional<Error> refused = refusal(class_of(message), message.deadline);
+  const Result<kv::CommandTraits> traits =
+      message.traits ? *message.traits : kv::decode_traits(message.request);
+  const auto request = traits ? class_of(*traits, message.from_client) : RequestClass::put;
+  const std::optional<Error> refused = refusal(request, message.deadline);
   if (refused) return proposals_.refuse(std::move(responder), *refused);
   proposals_.add(std::move(message), std::move(responder));
 }
@@ -238,7 +245,10 @@ void RaftActor::expire_requests() noexcept {
   proposals_.fail_joining();
   controls_.expire(now);
   if (place_.identity.removed) return fail_waiting(error_removed);  // what the leader refused since
-  if (const auto why = serving_.search_failure) fail_waiting(*why);
+  // What waits and has had no effect is refused like a new request.
+  proposals_.refuse_unserved();
+  if (const auto why = serving_.refusal(RequestClass::status_read)) reads_.fail_waiting(*why);
+  if (const auto why = serving_.refusal(RequestClass::control)) controls_.fail_waiting(*why);
   if (const auto why = serving_.refusal(RequestClass::open_leader_watch);
       why && children_.watches) {
     const bool all = !serving_.serves(RequestClass::open_watch);

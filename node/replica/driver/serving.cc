@@ -38,10 +38,19 @@ Refusal is_recognized(const Serving& member) {
   return when(member.search_failure == error_estranged, error_estranged);
 }
 
-// Its watches would be silent, and its requests would time out. The clients of a corrupt member get
-// etcd's error for that instead.
+// The clients of a corrupt member get etcd's error for that instead.
+Refusal when_behind(const Serving& member, bool behind) {
+  return when(behind && member.has_leader && !member.corrupt, error_fallen_behind);
+}
+
+// Its requests would time out.
 Refusal keeps_up(const Serving& member) {
-  return when(member.has_leader && member.outdated && !member.corrupt, error_fallen_behind);
+  return when_behind(member, member.lags || member.outdated);
+}
+
+// Open streams outlast a short lag, because not every client resumes them.
+Refusal is_current(const Serving& member) {
+  return when_behind(member, member.outdated);
 }
 
 // In a full cluster no other member would take a put, and Admission says why.
@@ -111,9 +120,9 @@ std::optional<Error> Serving::refusal(RequestClass request) const noexcept {
       return unless({in_service, keeps_up, has_sound_data, has_started, has_caught_up,
                      expects_leader, knows_leader});
     case RequestClass::open_watch:
-      return unless({is_recognized, keeps_up});
+      return unless({is_recognized, is_current});
     case RequestClass::open_leader_watch:
-      return unless({expects_leader, keeps_up});
+      return unless({expects_leader, is_current});
     case RequestClass::login:
       return unless({has_started, has_state, has_applied, knows_leader});
     case RequestClass::snapshot:

@@ -42,6 +42,7 @@ struct Serving {
   bool has_leader = false;
   std::optional<Error> search_failure{};  // it does not expect a leader soon
   bool caught_up = false;                 // with what was committed when its process began
+  bool lags = false;                      // its log: see LogLag
   // It has other members, and its state has been too old for an election timeout.
   bool outdated = false;
   bool corrupt = false;         // an alarm names it

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/replica/driver/standing_facts.h"
 #include "node/replica/state/freshness.h"
 
 namespace aspen::replica {
@@ -25,7 +26,8 @@ std::string lag_of(const StandingFacts& facts) {
   const std::uint64_t entries =
       distance(replica.applied, std::max(replica.applied, replica.committed));
   const bool old = replica.age.has_value() && *replica.age > Freshness::age_max;
-  if (replica.age.has_value() && !old && entries <= ready_lag_entries_max) return {};
+  const bool near = replica.age.has_value() && !old && entries <= ready_lag_entries_max;
+  if (near && facts.serving.serves(RequestClass::status_read)) return {};
   if (facts.snapshot) return progress_text(*facts.snapshot);
   std::string text = "the leader has not confirmed its commit index";
   if (entries > 0) {
@@ -44,7 +46,7 @@ std::string lag_of(const StandingFacts& facts) {
 Standing standing_of_replica(const StandingFacts& facts) {
   const StandingFacts::Replica& replica = *facts.replica;
   const NodePhase phase = facts.draining ? NodePhase::draining : NodePhase::running;
-  if (facts.replaces_state) {
+  if (facts.serving.replaces_state) {
     const std::string step =
         facts.snapshot ? progress_text(*facts.snapshot) : facts.no_room_for_snapshot;
     return not_ready(phase,
@@ -61,12 +63,12 @@ Standing standing_of_replica(const StandingFacts& facts) {
                          (facts.snapshot ? "; " + progress_text(*facts.snapshot) : ""));
   }
   if (facts.draining) return not_ready(phase, "the node is drained");
-  if (facts.corrupt) {
+  if (facts.serving.corrupt) {
     return not_ready(phase,
                      "this member's data differs from the other members' data (alarm CORRUPT): "
                      "replace its disk, or disarm the alarm if the data is intact");
   }
-  if (!replica.has_leader) {
+  if (!facts.serving.has_leader) {
     const std::string& why = replica.no_leader;
     return not_ready(phase, why.empty() ? no_leader : std::string(no_leader) + ": " + why);
   }
@@ -84,7 +86,7 @@ Standing standing_of(const StandingFacts& facts) {
         "this member was removed from the cluster: to add the node again, restart it first");
   }
   // Who leads or follows has its identity: then those who refuse it are wrong.
-  const bool has_leader = facts.replica && facts.replica->has_leader;
+  const bool has_leader = facts.serving.has_leader;
   if (!facts.doubt.empty() && !has_leader) {
     return not_ready(NodePhase::identity_lost, facts.doubt);
   }

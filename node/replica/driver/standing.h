@@ -43,36 +43,7 @@ struct Standing {
   std::optional<SnapshotProgress> snapshot{};  // that this node is receiving
 };
 
-// What it follows from. Texts are for people; an empty one: there is no such thing.
-struct StandingFacts {
-  bool initialised = false;
-  bool removed = false;
-  bool draining = false;
-  bool corrupt = false;         // an alarm says that its data is not what the others have
-  bool replaces_state = false;  // to make space for a snapshot
-  bool waits_for_room = false;  // to open the log
-  std::string doubt;            // why the other members refuse this node's identity
-  std::string waiting;          // see ReplicaPorts::waiting_reason
-  std::string damage;           // of the state, which is being repaired
-  std::string full_disk;
-  std::string space_warning;          // who lacks space, and what follows for writes
-  bool space_affects_member = false;  // it is full itself, or its clients' puts are refused
-  std::string no_room_for_snapshot;
-  std::optional<SnapshotProgress> snapshot{};
-
-  struct Replica {
-    bool has_leader = false;
-    std::string no_leader;  // why there is none, if that is known
-    Index applied;
-    Index committed;                // as far as this node knows
-    std::optional<Duration> age{};  // of the state; absent: it has not caught up since the start
-  };
-  std::optional<Replica> replica{};  // absent: the log is not open
-};
-
-[[nodiscard]] Standing standing_of(const StandingFacts& facts);
-
-// The same for etcd's Status, which has a list of errors.
+// For etcd's Status, which has a list of errors.
 [[nodiscard]] std::vector<std::string> errors_of(const Standing& standing);
 
 }  // namespace aspen::replica

@@ -50,6 +50,13 @@ constexpr Duration relay_timeout = std::chrono::seconds(5);
 
 }  // namespace
 
+RequestClass class_of(const kv::CommandTraits& traits, bool from_client) noexcept {
+  if (traits.changes_alarms) return from_client ? RequestClass::alarm : RequestClass::control;
+  if (!from_client) return RequestClass::own_write;
+  if (traits.renews_leases) return RequestClass::renewal;
+  return traits.frees_space ? RequestClass::removal : RequestClass::put;
+}
+
 Proposals::Proposals(const Parts& parts)
     : parts_(parts),
       own_(limits::requests_pending_max, limits::proposals_bytes_max),
@@ -66,8 +73,9 @@ void Proposals::add(Propose&& message, CommandResponder&& responder) noexcept {
   const Result<void> admitted = parts_.admission.admit(*traits, bytes, Admission::Source::local);
   if (!admitted) return refuse(std::move(responder), admitted.error());
   enter_stage(message.stages, RequestStage::consensus, parts_.consensus.now());
-  Proposal proposal{std::move(message.request), *traits, std::move(responder), message.physical,
-                    std::move(message.stages)};
+  Proposal proposal{
+      std::move(message.request), *traits,          class_of(*traits, message.from_client),
+      std::move(responder),       message.physical, std::move(message.stages)};
   route(own_.add({std::move(proposal), message.deadline}, bytes));
 }
 
@@ -105,11 +113,29 @@ void Proposals::route(std::uint64_t sequence) noexcept {
     propose(request_id(RequestKind::own, sequence), {consensus.boot, sequence},
             request->what.request, request->what.traits);
   } else if (soft.leader.value != 0) {
+    if (awaits_catch_up(request->what)) {
+      holds_ = true;
+      return;
+    }
     request->given = soft.term;
     consensus.cast(
         soft.leader, wire::cast_forward,
         wire::encode(wire::Forward{soft.term, consensus.boot, sequence, request->what.request}));
   }
+}
+
+// After a start, a follower may be so far behind that it would hear the result too late. Renewals
+// are answered by the leader, and alarms must get out of a member that never catches up.
+bool Proposals::awaits_catch_up(const Proposal& proposal) const noexcept {
+  const RequestClass request = proposal.request_class;
+  return !parts_.serving.caught_up &&
+         (request == RequestClass::put || request == RequestClass::removal);
+}
+
+bool Proposals::route_held() noexcept {
+  if (!parts_.serving.caught_up || !std::exchange(holds_, false)) return false;
+  route_waiting();
+  return true;
 }
 
 void Proposals::propose(raft::RequestId request, const kv::Origin& origin, const Bytes& encoded,
@@ -243,6 +269,7 @@ Error Proposals::late_error(const Request& request) const noexcept {
     return led && request.given == parts_.consensus.soft.term ? error_timed_out
                                                               : error_leader_failed;
   if (led && parts_.admission.awaits_format(request.what.traits)) return error_older_member;
+  if (led && awaits_catch_up(request.what)) return error_fallen_behind;
   return led && !parts_.place.leaves && !parts_.place.joins() ? error_late : error_no_leader;
 }
 
@@ -270,6 +297,13 @@ void Proposals::fail_waiting(const Error& error) noexcept {
   ASPEN_ASSERT(certainly_not_applied(error.code));
   own_.take_if([](const Request& request) { return request.waits(); },
                [&](Request&& request) { fail(std::move(request), error); });
+}
+
+void Proposals::refuse_unserved() noexcept {
+  for (const std::uint64_t sequence : own_.waiting()) {
+    if (const auto why = parts_.serving.refusal(own_.find(sequence)->what.request_class))
+      fail(std::move(*own_.take(sequence)), *why);
+  }
 }
 
 void Proposals::fail_joining() noexcept {

@@ -22,6 +22,7 @@
 #include "node/port/log.h"
 #include "node/port/telemetry.h"
 #include "node/replica/driver/consensus.h"
+#include "node/replica/driver/serving.h"
 #include "node/replica/members/place.h"
 #include "node/replica/protocols.h"
 #include "node/replica/requests/admission.h"
@@ -31,11 +32,14 @@
 
 namespace aspen::replica {
 
+[[nodiscard]] RequestClass class_of(const kv::CommandTraits& traits, bool from_client) noexcept;
+
 class Proposals {
  public:
   struct Parts {
     Consensus& consensus;
     const Place& place;
+    const Serving& serving;
     Admission& admission;
     LeaseClock& leases;
     Peers& peers;
@@ -51,6 +55,8 @@ class Proposals {
   void refuse(CommandResponder&& responder, const Error& error) noexcept;
   // Gives what waits to the leader, if there is one.
   void route_waiting() noexcept;
+  // The same, and true, if a write has waited for this member to catch up, and it has.
+  [[nodiscard]] bool route_held() noexcept;
   // An entry of this term was given to the applier: what was given to a leader before it and
   // did not come with it is proposed again.
   void overtaken_by(Term term) noexcept;
@@ -73,6 +79,8 @@ class Proposals {
   void fail_lost(Instant as_of) noexcept;
   // What was given to no leader. Precondition: certainly_not_applied(error.code).
   void fail_waiting(const Error& error) noexcept;
+  // The same for those whose class this member does not serve.
+  void refuse_unserved() noexcept;
   // While this node's log ends before it was added, what waits is better asked elsewhere.
   void fail_joining() noexcept;
   // All; `certain`: for those that certainly have no effect.
@@ -92,6 +100,7 @@ class Proposals {
   struct Proposal {
     Bytes request;
     kv::CommandTraits traits;
+    RequestClass request_class;
     CommandResponder responder;
     bool physical = false;
     StageTimerRef stages{};
@@ -111,6 +120,7 @@ class Proposals {
   [[nodiscard]] CommandResponder take_relay(const Entry& entry) noexcept;
   void enter(std::uint64_t sequence, RequestStage stage, Instant now) noexcept;
   void route(std::uint64_t sequence) noexcept;
+  [[nodiscard]] bool awaits_catch_up(const Proposal& proposal) const noexcept;
   void propose(raft::RequestId request, const kv::Origin& origin, const Bytes& encoded,
                const kv::CommandTraits& traits) noexcept;
   void refuse_forwarded(NodeId to, wire::ForwardReply reply, Code code) noexcept;
@@ -123,6 +133,8 @@ class Proposals {
   // In log order, from their completion until take_committed() in the same turn.
   std::deque<Forwarded> committed_renewals_;
   std::deque<std::pair<raft::IoId, std::uint64_t>> writing_;  // own entries that are not durable
+  // Whether a proposal awaits_catch_up().
+  bool holds_ = false;
   Term applied_term_;  // of the last entry that the applier got
 };
 

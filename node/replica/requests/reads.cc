@@ -73,49 +73,55 @@ ExecuteReads Reads::take_local() noexcept {
   return {Index(), std::exchange(local_, {}), consensus_.soft.term, place_.config};
 }
 
-ExecuteReads Reads::take_granted(const std::vector<raft::ReadGrant>& grants) noexcept {
-  ExecuteReads granted{Index(), {}, consensus_.soft.term, place_.config};
-  if (grants.empty()) return granted;
+ExecuteReads Reads::take_granted(const std::vector<raft::ReadGrant>& grants,
+                                 Index stored) noexcept {
+  ExecuteReads ready{Index(), {}, consensus_.soft.term, place_.config};
+  if (grants.empty() && granted_.empty()) return ready;
   const Instant now = consensus_.now();
+  for (; !granted_.empty() && granted_.begin()->first <= stored; granted_.erase(granted_.begin()))
+    release(granted_.begin()->second, granted_.begin()->first, now, ready);
   for (const raft::ReadGrant& each : grants) {
+    const std::uint64_t number = number_of(each.request);
     if (kind_of(each.request) == RequestKind::freshness) {
-      freshness_.granted(number_of(each.request), each.index);
+      freshness_.granted(number, each.index);
       continue;
     }
     ASPEN_ASSERT(kind_of(each.request) == RequestKind::read);
-    std::optional<Request> request = linearizable_.take(number_of(each.request));
-    if (!request.has_value()) continue;  // it timed out
-    Linearizable& read = request->what;
-    if (now - read.arrived > slow_read) slow_.add(1);
-    enter_stage(read.client.stages, RequestStage::apply, now);
-    freshness_.answers_at(each.index);
-    granted.index = std::max(granted.index, each.index);
-    granted.reads.push_back({std::move(read.operation), std::move(read.responder),
-                             request->deadline, std::move(read.caller), std::move(read.client),
-                             std::move(read.snapshot)});
+    if (each.index <= stored) {
+      release(number, each.index, now, ready);
+    } else {
+      granted_.emplace(each.index, number);
+    }
   }
-  return granted;
+  return ready;
+}
+
+void Reads::release(std::uint64_t number, Index index, Instant now, ExecuteReads& into) noexcept {
+  std::optional<Request> request = linearizable_.take(number);
+  if (!request.has_value()) return;  // it has ended
+  Linearizable& read = request->what;
+  if (now - read.arrived > slow_read) slow_.add(1);
+  enter_stage(read.client.stages, RequestStage::apply, now);
+  freshness_.answers_at(index);
+  into.index = std::max(into.index, index);
+  into.reads.push_back({std::move(read.operation), std::move(read.responder), request->deadline,
+                        std::move(read.caller), std::move(read.client), std::move(read.snapshot)});
 }
 
 void Reads::expire(Instant now) noexcept {
   linearizable_.expire(now, [](Request&& request) {
     request.what.responder.fail(request.given == Term() ? error_no_leader : error_late);
   });
-}
-
-void Reads::await_leader() noexcept {
-  const auto all = [](const Request&) { return true; };
-  for (const std::uint64_t number : linearizable_.numbers(all)) complete(number);
+  std::erase_if(granted_, [this](const auto& each) { return !linearizable_.find(each.second); });
 }
 
 void Reads::fail_waiting(const Error& error) noexcept {
-  linearizable_.take_if([](const Request& request) { return request.waits(); },
+  linearizable_.take_if([](const Request&) { return true; },
                         [&](Request&& request) { request.what.responder.fail(error); });
 }
 
 void Reads::fail_all(const Error& error) noexcept {
-  linearizable_.take_if([](const Request&) { return true; },
-                        [&](Request&& request) { request.what.responder.fail(error); });
+  fail_waiting(error);
   for (PendingRead& read : std::exchange(local_, {})) read.responder.fail(error);
 }
 

@@ -1,11 +1,13 @@
 // Reads of this node's clients on their way to the applier. A linearizable one waits for the index
-// that the leader names. A local one is answered from what this node has applied.
+// that the leader names, and until this member has stored the entries up to it. A local one is
+// answered from what this node has applied.
 //
 // Owner: the RaftActor, which sends what is ready to the Applier. Bounds: requests_pending_max,
 // reads_bytes_max.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -35,13 +37,13 @@ class Reads {
   // The core's answers: a read that it does not grant has no effect, and waits for the next leader.
   void complete(std::uint64_t number) noexcept;
   void freshness_refused(std::uint64_t number) noexcept { freshness_.refused(number); }
-  // What the applier is to execute: local reads, and those granted. Empty: nothing.
+  // What the applier is to execute: local reads, and those granted up to `stored`. Empty: nothing.
   [[nodiscard]] ExecuteReads take_local() noexcept;
-  [[nodiscard]] ExecuteReads take_granted(const std::vector<raft::ReadGrant>& grants) noexcept;
+  [[nodiscard]] ExecuteReads take_granted(const std::vector<raft::ReadGrant>& grants,
+                                          Index stored) noexcept;
 
   void expire(Instant now) noexcept;
-  // This member is removed: it would not hear of an index.
-  void await_leader() noexcept;
+  // All linearizable reads, since none has an effect.
   void fail_waiting(const Error& error) noexcept;
   void fail_all(const Error& error) noexcept;
 
@@ -60,12 +62,14 @@ class Reads {
   using Request = LeaderRequests<Linearizable>::Request;
 
   void route(std::uint64_t number) noexcept;
+  void release(std::uint64_t number, Index index, Instant now, ExecuteReads& into) noexcept;
 
   Consensus& consensus_;
   const Place& place_;
   Counter& slow_;
   Freshness freshness_;
   LeaderRequests<Linearizable> linearizable_;
+  std::multimap<Index, std::uint64_t> granted_;  // those whose index is not stored yet
   std::vector<PendingRead> local_;
 };
 

@@ -127,7 +127,7 @@ class FillDisk(Operation):
                 client.must("kv/put", key=coded("health"))
             except Failed as error:
                 # Without any space a member may be unable to follow, which is another error.
-                if error.says(NO_SPACE) or self.free_mib < 20:
+                if error.says(NO_SPACE) or error.says("has fallen behind") or self.free_mib < 20:
                     return True
                 raise
             return False

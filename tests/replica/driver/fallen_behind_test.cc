@@ -52,6 +52,14 @@ class FallenBehind : public testing::Test {
     cluster.run_for(seconds(1));
   }
   void put() { EXPECT_TRUE(cluster.succeeds(cluster.at(leader).put("key", "value", seconds(5)))); }
+  // One that must fail.
+  Error write(const kv::Request& request, bool from_client) {
+    const auto answer = follower().propose({.request = Bytes(kv::encode_request(request)),
+                                            .deadline = cluster.world.now() + seconds(5),
+                                            .from_client = from_client});
+    EXPECT_FALSE(cluster.succeeds(answer));
+    return answer->value().error();
+  }
   void await_ready() {
     EXPECT_TRUE(cluster.run_until([this] { return follower().health.last.ready; }));
   }
@@ -98,13 +106,6 @@ TEST_F(FallenBehind, LinearizableReadsAreRefusedAtOnceUntilAWriteSucceeds) {
 }
 
 TEST_F(FallenBehind, WritesOfClientsAreSentElsewhereUnlessNoMemberHasSpaceForThem) {
-  const auto write = [this](const kv::Request& request, bool from_client) {
-    const auto answer = follower().propose({.request = Bytes(kv::encode_request(request)),
-                                            .deadline = cluster.world.now() + seconds(5),
-                                            .from_client = from_client});
-    EXPECT_FALSE(cluster.succeeds(answer));
-    return answer->value().error();
-  };
   fill_disk(follower());
   put();
   cluster.run_for(seconds(12));
@@ -139,6 +140,56 @@ TEST_F(FallenBehind, ARestartedReplicaThatDoesNotCatchUpRefusesWatches) {
   EXPECT_EQ(watcher->error, std::nullopt);
   cluster.run_for(seconds(10));
   EXPECT_EQ(watcher->error, error_fallen_behind);
+}
+
+TEST_F(FallenBehind, AFollowerWhoseDiskHangsSendsRequestsAwayAfterAnElectionTimeout) {
+  follower().disk_latency = seconds(8);
+  put();
+  const Instant missed = cluster.world.now();
+  const auto read = follower().get("key", seconds(5));
+  ASSERT_TRUE(cluster.run_until([&] { return read->has_value(); }));
+  EXPECT_EQ((*read)->error(), error_fallen_behind);
+  EXPECT_GT(cluster.world.now() - missed, milliseconds(900));
+  EXPECT_LT(cluster.world.now() - missed, milliseconds(1500));
+  EXPECT_FALSE(follower().health.last.ready);
+  EXPECT_EQ(write(kv::PutRequest{"key", "new"}, true), error_fallen_behind);
+  EXPECT_EQ(watch(false)->error, error_fallen_behind);
+
+  follower().disk_latency = {};
+  await_ready();
+  EXPECT_TRUE(cluster.succeeds(follower().get("key", seconds(5))));
+  EXPECT_EQ(follower().get_local("key")->header.revision, 2) << "the refused put had no effect";
+}
+
+TEST_F(FallenBehind, ADiskThatHangsOnANewTermSendsRequestsAwayToo) {
+  follower().disk_latency = seconds(8);
+  const membership::TransferRequest transfer{cluster.at((leader + 2) % 3).id()};
+  ASSERT_TRUE(cluster.succeeds(cluster.at(leader).control(transfer, seconds(5))));
+  const auto read = follower().get("key", milliseconds(1500));
+  ASSERT_TRUE(cluster.run_until([&] { return read->has_value(); }));
+  EXPECT_EQ((*read)->error(), error_fallen_behind);
+}
+
+TEST_F(FallenBehind, AFollowerThatRestartsBehindLeavesNoWriteInDoubt) {
+  follower().crash();
+  put();
+  follower().start();
+  ASSERT_TRUE(cluster.run_until([this] { return follower().phase() == NodePhase::running; }));
+  follower().disk_latency = seconds(8);
+  EXPECT_EQ(write(kv::PutRequest{"key", "new"}, true), error_fallen_behind);
+  EXPECT_EQ(cluster.at(leader).get_local("key")->header.revision, 2);
+}
+
+TEST_F(FallenBehind, EquallySlowDisksSendNobodyAway) {
+  for (const auto& node : cluster.nodes) node->disk_latency = seconds(2);
+  const auto written = cluster.at(leader).put("key", "value", seconds(20));
+  const auto read = follower().get("key", seconds(20));
+  EXPECT_TRUE(cluster.run_until([&] {
+    EXPECT_TRUE(follower().health.last.ready) << follower().health.last.reason;
+    return written->has_value();
+  }));
+  EXPECT_TRUE(cluster.succeeds(written));
+  EXPECT_TRUE(cluster.succeeds(read));
 }
 
 TEST_F(FallenBehind, AShortLagEndsNoWatch) {

@@ -67,6 +67,7 @@ TEST(Serving, EveryStateAnswersEveryClassOfRequest) {
       {"unknown to the others",
        "EEEEEE EE.. EEEE L.",
        {.log_open = true, .search_failure = error_estranged, .caught_up = true}},
+      {"lagging", "BBB... BB.. BB.. ..", healthy_but([](Serving& m) { m.lags = true; })},
       {"behind", "BBB... BB.. BBBB ..", healthy_but([](Serving& m) { m.outdated = true; })},
       {"behind in a full cluster", ".BB... BB.. BBBB ..", healthy_but([](Serving& m) {
          m.outdated = true;

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "node/replica/driver/standing_facts.h"
+
 namespace aspen::replica {
 namespace {
 
@@ -10,7 +12,8 @@ using std::chrono::seconds;
 StandingFacts follower() {
   StandingFacts facts;
   facts.initialised = true;
-  facts.replica = StandingFacts::Replica{true, {}, Index(100), Index(100), seconds(1)};
+  facts.serving = {.log_open = true, .has_leader = true, .caught_up = true};
+  facts.replica = StandingFacts::Replica{{}, Index(100), Index(100), seconds(1)};
   return facts;
 }
 
@@ -62,6 +65,16 @@ TEST(Standing, AStateThatIsOldOrFarBehindIsNotReady) {
   EXPECT_TRUE(standing_of(facts).ready);
 }
 
+TEST(Standing, AMemberThatRefusesReadsIsNotReady) {
+  StandingFacts facts = follower();
+  facts.replica->committed = Index(101);
+  facts.serving.lags = true;
+  const Standing standing = standing_of(facts);
+  EXPECT_FALSE(standing.ready || standing.current);
+  EXPECT_EQ(standing.reason,
+            "the state has not caught up with the cluster: 100 of 101 entries are applied");
+}
+
 TEST(Standing, AFullDiskIsAWarningWhileTheStateIsFresh) {
   StandingFacts facts = follower();
   facts.full_disk = "the disk is full: 1 is free";
@@ -78,7 +91,7 @@ TEST(Standing, AFullDiskIsAWarningWhileTheStateIsFresh) {
 
 TEST(Standing, WithoutALeaderEtcdsWordsComeFirst) {
   StandingFacts facts = follower();
-  facts.replica->has_leader = false;
+  facts.serving.has_leader = false;
   EXPECT_EQ(errors_of(standing_of(facts)), std::vector<std::string>{"etcdserver: no leader"});
   facts.replica->no_leader = "n2 is silent";
   EXPECT_EQ(
@@ -90,7 +103,7 @@ TEST(Standing, WhoeverLeadsOrFollowsHasItsIdentity) {
   StandingFacts facts = follower();
   facts.doubt = "another data directory";
   EXPECT_TRUE(standing_of(facts).ready);
-  facts.replica->has_leader = false;
+  facts.serving.has_leader = false;
   EXPECT_EQ(standing_of(facts).phase, NodePhase::identity_lost);
   EXPECT_EQ(standing_of(facts).reason, facts.doubt);
   facts.removed = true;

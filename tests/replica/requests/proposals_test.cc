@@ -37,6 +37,14 @@ class ProposalsTest : public testing::Test {
     proposals_.add({request_, pieces_.in(seconds(1)), false, traits_}, answer.responder());
     return answer;
   }
+  Answered<CommandReply> propose(const kv::Request& request, bool from_client = true) {
+    Answered<CommandReply> answer;
+    proposals_.add({.request = Bytes(kv::encode_request(request)),
+                    .deadline = pieces_.in(seconds(1)),
+                    .from_client = from_client},
+                   answer.responder());
+    return answer;
+  }
   // The one forward that left since the last call.
   wire::Forward forwarded() {
     const auto casts = pieces_.take_casts();
@@ -64,8 +72,9 @@ class ProposalsTest : public testing::Test {
   auth::PolicyBoard policy_;
   Admission admission_{
       {pieces_.consensus, pieces_.place, feed_, leases_, formats_, disk_, space_, quota_, policy_}};
-  Proposals proposals_{{pieces_.consensus, pieces_.place, admission_, leases_, peers_, log_,
-                        telemetry_.counter({"failed", "", {}})}};
+  Serving serving_{.caught_up = true};
+  Proposals proposals_{{pieces_.consensus, pieces_.place, serving_, admission_, leases_, peers_,
+                        log_, telemetry_.counter({"failed", "", {}})}};
 };
 
 TEST_F(ProposalsTest, AWriteWaitsForALeaderAndThenGoesToIt) {
@@ -79,6 +88,44 @@ TEST_F(ProposalsTest, AWriteWaitsForALeaderAndThenGoesToIt) {
   proposals_.route_waiting();
   EXPECT_TRUE(pieces_.take_casts().empty()) << "the leader has it already";
   EXPECT_TRUE(answer.waits());
+}
+
+TEST_F(ProposalsTest, AFollowerHoldsTheWritesOfClientsUntilItHasCaughtUp) {
+  serving_.caught_up = false;
+  pieces_.follow(2, 5);
+  const auto answer = propose(kv::PutRequest{"key", "value"});
+  EXPECT_FALSE(proposals_.route_held());
+  EXPECT_TRUE(pieces_.take_casts().empty());
+  serving_.caught_up = true;
+  EXPECT_TRUE(proposals_.route_held());
+  EXPECT_EQ(forwarded().term, Term(5));
+  EXPECT_TRUE(answer.waits());
+}
+
+TEST_F(ProposalsTest, AHeldWriteIsSentElsewhereAtItsDeadline) {
+  serving_.caught_up = false;
+  pieces_.follow(2, 5);
+  const auto answer = propose(kv::DeleteRangeRequest{"key", ""});
+  proposals_.expire(pieces_.in(seconds(1)));
+  EXPECT_EQ(answer.error(), error_fallen_behind.what);
+}
+
+TEST_F(ProposalsTest, RenewalsAndAlarmsAreNeverHeld) {
+  serving_.caught_up = false;
+  pieces_.follow(2, 5);
+  const auto renewal = propose(kv::LeaseRenewRequest{{7}});
+  const auto alarm = propose(kv::AlarmRequest{}, false);
+  EXPECT_EQ(pieces_.take_casts().size(), 2U);
+  EXPECT_TRUE(renewal.waits() && alarm.waits());
+}
+
+TEST_F(ProposalsTest, ALaggingMemberRefusesWaitingPutsAndKeepsWaitingRenewals) {
+  const auto answer = propose(kv::PutRequest{"key", "value"});
+  const auto renewal = propose(kv::LeaseRenewRequest{{7}});
+  serving_.has_leader = serving_.lags = true;
+  proposals_.refuse_unserved();
+  EXPECT_EQ(answer.error(), error_fallen_behind.what);
+  EXPECT_TRUE(renewal.waits());
 }
 
 TEST_F(ProposalsTest, AForwardOnABrokenLinkEndsBeforeItsDeadline) {

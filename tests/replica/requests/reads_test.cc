@@ -40,15 +40,17 @@ class ReadsTest : public testing::Test {
 
 TEST_F(ReadsTest, ALinearizableReadWaitsForTheIndexThatALeaderNames) {
   const auto answer = get();
-  EXPECT_TRUE(reads_.take_granted(pieces_.turn().reads).reads.empty());
+  EXPECT_TRUE(reads_.take_granted(pieces_.turn().reads, Index()).reads.empty());
   ASPEN_MAYBE(pieces_.turn(raft::Campaign{}));
   ASPEN_MAYBE(pieces_.turn());
   ASSERT_TRUE(pieces_.consensus.leads());
   ASPEN_MAYBE(pieces_.turn());  // an entry of its own term is committed
   reads_.route_waiting();
-  const ExecuteReads granted = reads_.take_granted(pieces_.turn().reads);
+  const Index committed = pieces_.consensus.core->metrics().commit.index;
+  EXPECT_TRUE(reads_.take_granted(pieces_.turn().reads, Index()).reads.empty()) << "not stored";
+  const ExecuteReads granted = reads_.take_granted({}, committed);
   ASSERT_EQ(granted.reads.size(), 1U);
-  EXPECT_EQ(granted.index, pieces_.consensus.core->metrics().commit.index);
+  EXPECT_EQ(granted.index, committed);
   EXPECT_TRUE(answer.waits()) << "the applier answers it";
 }
 
@@ -80,7 +82,7 @@ TEST(Reads, AFollowerAsksTheNextLeaderIfAGrantedIndexIsLost) {
       const auto* request = std::get_if<raft::ReadIndex>(&std::get<raft::Message>(send.what));
       if (request == nullptr) continue;
       const raft::ReadIndexReply reply{term, request->context, true, index};
-      EXPECT_TRUE(reads.take_granted(pieces.from(leader, reply).reads).reads.empty());
+      EXPECT_TRUE(reads.take_granted(pieces.from(leader, reply).reads, Index(1)).reads.empty());
     }
   };
   leader_grants(2, Term(2), Index(5));

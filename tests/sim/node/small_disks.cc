@@ -248,18 +248,27 @@ void SmallDisks::check_full_cluster() {
   world_.run_for(
       world_.plan().election_max());  // a new leader waits that long for members that are away
   std::size_t readable = 0;
+  bool stored = false;
+  bool sent_elsewhere = false;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     if (members_[i].absence != Absence::none) continue;
     const Time begun = world_.now();
     const Code put = call(i, put_of("large/refused", 1));
-    // A member may have freed a little since.
-    if (put != Code::ok && (put != Code::no_space || world_.now() > begun + refusal_limit)) {
+    // A member may have freed a little since. Then one that lags sends the put to the others.
+    stored = stored || put == Code::ok;
+    sent_elsewhere = sent_elsewhere || put == Code::shutting_down;
+    const bool refused = put == Code::no_space || put == Code::shutting_down;
+    if (put != Code::ok && (!refused || world_.now() > begun + refusal_limit)) {
       return world_.violate("availability: a full cluster refuses a put at once",
                             fmt::format("n{} says {}; {}", i + 1, to_string(put), describe()));
     }
     kv::RangeRequest get;
     get.key = "large/refused";
     if (call(i, get) == Code::ok) ++readable;
+  }
+  if (sent_elsewhere && !stored) {
+    return world_.violate("availability: a full cluster refuses a put at once",
+                          "a member sends it to the others, which refuse it; " + describe());
   }
   if (2 * readable <= members_.size()) {
     return world_.violate("availability: a full cluster serves reads", describe());
