@@ -135,7 +135,13 @@ std::string kubernetes_table(const std::vector<KubernetesResults>& systems) {
 std::string regressions(const KubernetesResults& build, const KubernetesResults& baseline) {
   constexpr double tolerated = 1.15;
   std::map<std::string, double> best;  // cost relative to the baseline
+  double previous_peak = 0;
   for (const PhaseResult& round : build.phases) {
+    // A phase starts with what the one before has freed and the allocator has not returned yet.
+    // That amount varies with timing, so a lower peak than the previous one says nothing.
+    const bool starts_round = round.name == build.phases.front().name;
+    const bool inherits_peak = !starts_round && round.peak_resident_bytes < previous_peak;
+    if (round.peak_resident_bytes > 0) previous_peak = round.peak_resident_bytes;
     const Medians own = medians_of({{}, {round}}, round.name, round.offered_rate);
     const Medians old = medians_of(baseline, round.name, round.offered_rate);
     const auto note = [&](const char* figure, double ratio) {
@@ -147,7 +153,7 @@ std::string regressions(const KubernetesResults& build, const KubernetesResults&
     note("time", own.shows_time ? quotient(own.p50_ms, old.p50_ms)
                                 : quotient(old.per_second, own.per_second));
     note("CPU time", quotient(own.cpu_us, old.cpu_us));
-    note("peak memory", quotient(own.peak_mib, old.peak_mib));
+    note("peak memory", inherits_peak ? 0 : quotient(own.peak_mib, old.peak_mib));
   }
   std::string lines;
   for (const auto& [figure, ratio] : best) {
