@@ -1,5 +1,5 @@
-"""etcd's Go client keeps a lease alive through a follower whose disk hangs, with and without
-authentication, also after that follower has fallen so far behind that it refuses reads."""
+"""etcd's Go client keeps a lease alive through a follower whose disk hangs, and takes its other
+requests to the healthy members, with and without authentication."""
 import os
 import pathlib
 
@@ -11,8 +11,9 @@ from cluster import Cluster, coded, wait_until
 from verdict import run_main
 
 TTL_S = 6
-# A member counts as behind after 11 s. A lease that it stops renewing then expires before this.
+# A member ends its streams after 11 s. A lease that it stops renewing then expires before this.
 STALL_S = 20
+BEFORE_STREAMS_END_S = 7
 
 
 def has_key(user, key):
@@ -43,6 +44,9 @@ def renews_through_a_hung_follower(tool, with_users):
             wait_until(lambda: "keepalived" in log.read_text(), "the first renewal")
             hung.touch()
             leased_key(user, "abandoned", STALL_S)
+            wait_until(lambda: not cluster.ready(follower), "it refuses", BEFORE_STREAMS_END_S)
+            for request in [["put", "key", "value"], ["get", "key"]] * 6:
+                etcdctl.output(tool, cluster.endpoints(), *login, *request)
             wait_until(lambda: not has_key(user, "abandoned"), "an abandoned lease expires", 60)
             assert not cluster.ready(follower), "the follower's disk did not hang"
             assert keeper.poll() is None and has_key(user, "renewed"), log.read_text()
